@@ -2,11 +2,11 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { decodeJwt, errors } from 'jose';
 
-/** A caller as the brokers know it, after they have accepted its credentials. */
+/** A caller's identity, once the brokers have accepted its credentials. */
 export interface Identity {
   /** Null if callers do not authenticate. */
   readonly name: string | null;
-  /** Only tokens name groups. */
+  /** Only tokens carry groups. */
   readonly groups: readonly string[];
 }
 
@@ -17,7 +17,7 @@ export interface TokenClaims {
 
 export const anonymous: Identity = { name: null, groups: [] };
 
-/** The kind and the content of an `Authorization` header; null for others. */
+/** Parses a Basic or Bearer `Authorization` header. Returns null for other schemes. */
 export function credentialsIn(header: string): { readonly kind: 'basic' | 'bearer'; readonly content: string } | null {
   const [, kind, content] = /^(Basic|Bearer) +(\S+)$/i.exec(header) ?? [];
   return kind === undefined || content === undefined
@@ -33,9 +33,7 @@ export function nameAndPassword(content: string): { readonly name: string; reado
   return { name, password };
 }
 
-/**
- * The identity in the header of a caller that is authenticated. Brokers have checked the token, so its claims are true.
- */
+/** Extracts an authenticated caller's identity. The brokers have validated the token, so its claims are trusted. */
 export function identityIn(header: string, claims: TokenClaims): Identity {
   const credentials = credentialsIn(header);
   if (credentials === null) return anonymous;
@@ -48,7 +46,7 @@ export function identityIn(header: string, claims: TokenClaims): Identity {
   };
 }
 
-/** The same for all credentials of a user. A token without a name stands only for itself. */
+/** A key shared by all of a user's credentials. A token without a name gets its own key. */
 export function userKey(header: string, claims: TokenClaims): string {
   const { name } = identityIn(header, claims);
   return name === null ? createHash('sha256').update(header).digest('hex') : `${credentialsIn(header)?.kind} ${name}`;

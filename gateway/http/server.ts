@@ -17,17 +17,17 @@ export interface HttpListener {
 
 export interface HttpSettings {
   readonly hosts?: HostRules;
-  /** For listeners that are encrypted. */
+  /** For HTTPS listeners. */
   readonly certificates?: CertificateSource | undefined;
-  /** Gets errors of new certificates; the old ones stay in use. */
+  /** Receives certificate reload errors. The old certificates stay in use. */
   readonly failed?: (error: unknown) => void;
 }
 
-/** Under which names the server may be called, so that no page of another site reaches it by a name of its own. */
+/** The host names that the server accepts, as protection against DNS rebinding. */
 export interface HostRules {
-  /** Besides the names of this machine, for example that of a proxy in front. */
+  /** Names accepted in addition to this machine's, such as a reverse proxy's. */
   readonly allowed: readonly string[];
-  /** Callers need no authentication, so the names count on every address, not only on those of this machine alone. */
+  /** Whether callers are unauthenticated. If so, host names are checked on every address, not only on loopback. */
   readonly isOpen: boolean;
 }
 
@@ -39,7 +39,7 @@ export interface HttpService extends AsyncDisposable {
 export const gatewayLimits = {
   headerBytes: 32 * 1024,
   headersMs: 10_000,
-  /** For a whole request, because some clients send records for a long time. */
+  /** The limit for a whole request. It is long because some clients stream records. */
   requestMs: 300_000,
   idleMs: 60_000,
   connections: 1000,
@@ -57,7 +57,7 @@ export async function listen(
   const encryption = isEncrypted === true ? await encryptionOf(certificates) : undefined;
   const server = createAdaptorServer({
     fetch: (request, env) => refusePages(request, isLocal, allowed) ?? respond(request, env.incoming),
-    // Node's own `Response` makes a stream of each text, which takes longer than most responses.
+    // Node's own `Response` wraps every string in a stream, which takes longer than most handlers.
     overrideGlobalObjects: true,
     ...(encryption !== undefined && { createServer }),
     serverOptions: {
@@ -98,9 +98,8 @@ async function encryptionOf(certificates: CertificateSource | undefined): Promis
 }
 
 /**
- * Programs on this machine may use a loopback address, but web pages of other sites must not: neither pages whose own
- * name resolves to this address, nor pages that send forms to it. On other addresses a page could use the credentials
- * that the browser keeps, so it may not change anything there either.
+ * Protects loopback listeners from other sites' pages, whether they use DNS rebinding or submit forms. Cross-site
+ * changes are rejected on other addresses too, because they could use the browser's stored credentials.
  */
 function refusePages({ headers, method }: Request, isLocal: boolean, allowed: readonly string[]): Response | undefined {
   if (isLocal && !namesThisMachine(headers.get('host') ?? undefined, allowed)) {
@@ -115,7 +114,7 @@ function refusePages({ headers, method }: Request, isLocal: boolean, allowed: re
   return undefined;
 }
 
-/** A proxy in front may change the host, so what the browser itself says comes first. */
+/** Prefers `Sec-Fetch-Site`, because a reverse proxy may rewrite the host. */
 function isFromOtherSite(headers: Headers): boolean {
   const site = headers.get('sec-fetch-site');
   return site === null ? isFromOtherOrigin(headers) : site !== 'same-origin' && site !== 'none';
@@ -125,7 +124,7 @@ function isFromOtherOrigin(headers: Headers, allowed: readonly string[] = []): b
   const origin = headers.get('origin');
   if (origin === null) return false;
   const page = URL.parse(origin);
-  // A proxy in front may change the host.
+  // A reverse proxy may rewrite the host.
   return page === null || (page.host !== headers.get('host') && !allowed.includes(page.hostname));
 }
 

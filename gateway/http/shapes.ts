@@ -2,12 +2,11 @@ import { HttpError } from './http-error.ts';
 import { WrittenNumber, writeJson } from './json-text.ts';
 
 /**
- * What a JSON value in a request must be. A route's shape reads its body and describes it in `/openapi.json`, so the
- * two cannot differ. Rejections have the codes of Confluent's servers: 422 for unknown and missing fields, 400 for
- * wrong types.
+ * The expected shape of a JSON value in a request. The same shape validates a body and documents it in `/openapi.json`,
+ * so the two cannot diverge. Status codes match Confluent's: 422 for unknown or missing fields, 400 for wrong types.
  */
 export interface Shape<Value> {
-  /** The same in JSON Schema. */
+  /** The equivalent JSON Schema. */
   readonly schema: Readonly<Record<string, unknown>>;
   /** The field may be missing. */
   readonly isOptional?: true;
@@ -54,7 +53,7 @@ export function openObject<Known extends Fields>(fields: Known): ReturnType<type
   return { schema, read: (value, name) => strict.read(isObject(value) ? known(value) : value, name) };
 }
 
-/** An object whose names are the caller's. */
+/** An object with arbitrary keys. */
 export function mapOf<Value>(values: Shape<Value>): Shape<Readonly<Record<string, Value>>> {
   return {
     schema: { type: 'object', additionalProperties: values.schema },
@@ -87,7 +86,7 @@ export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
   };
 }
 
-/** The field may be missing, and null says something else: a setting stays, or is taken back. */
+/** An optional field where null is distinct: omitting it keeps a setting, and null removes it. */
 export function settable<Value>(shape: Shape<Value>): Shape<Value | null | undefined> {
   return {
     ...optional(shape),
@@ -109,13 +108,13 @@ export const flag = plain(
   (value): value is boolean => typeof value === 'boolean',
 );
 
-/** Any JSON value, also null. */
+/** Any JSON value, including null. */
 export const anything: Shape<unknown> = {
   schema: {},
   read: (value, name) => (value === undefined ? refuse(value, name, 'a value') : value),
 };
 
-/** A text; a number or a boolean stands for its text, as in settings that are written `"value": 5000`. */
+/** A string. Numbers and booleans are converted, to allow configs such as `"value": 5000`. */
 export const scalar: Shape<string> = {
   schema: { type: ['string', 'number', 'boolean'] },
   read: (value, name) => {
@@ -124,7 +123,7 @@ export const scalar: Shape<string> = {
   },
 };
 
-/** A whole number. Without limits it has 53 bits. */
+/** An integer, by default within the safe 53-bit range. */
 export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): Shape<number> {
   const limits = {
     ...(min > Number.MIN_SAFE_INTEGER && { minimum: min }),
@@ -134,7 +133,7 @@ export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEG
   return {
     schema: { type: 'integer', ...limits },
     read: (value, name) => {
-      // 5.0 is one, too.
+      // 5.0 counts as an integer.
       const number = value instanceof WrittenNumber ? Number(value) : value;
       const isWhole = Number.isSafeInteger(number) && (number as number) >= min && (number as number) <= max;
       return isWhole ? (number as number) : refuse(value, name, expected);
@@ -142,7 +141,7 @@ export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEG
   };
 }
 
-/** Numbers of partitions, brokers and schemas. */
+/** Partition numbers, broker IDs and schema IDs. */
 export const int32 = whole(-(2 ** 31), 2 ** 31 - 1);
 
 /** One of these words. */
@@ -151,7 +150,7 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): Sha
   return plain({ type: 'string', enum: words }, `one of ${words.join(', ')}`, isWord);
 }
 
-/** A time with its zone, or a day in UTC. It becomes milliseconds. */
+/** A date-time with a zone, or a UTC date, converted to milliseconds. */
 export const time: Shape<number> = {
   schema: { type: 'string', format: 'date-time' },
   read: (value, name) => {
@@ -171,7 +170,7 @@ function plain<Value>(
   return { schema, read: (value, name) => (isValue(value) ? value : refuse(value, name, expected)) };
 }
 
-/** Some interfaces have another code for it. */
+/** A separate class, because some APIs use a different error code for a missing field. */
 export class MissingField extends HttpError {}
 
 function refuse(value: unknown, name: string, expected: string): never {

@@ -1,7 +1,7 @@
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply } from '../http/route.ts';
 
-/** Shows the rejection of a step of the login as a page to browsers. It never redirects, so no loop can begin here. */
+/** Renders login errors as a page for browsers. It never redirects, so it cannot cause a loop. */
 export function withFailurePage(home: string, handle: (call: Call) => Promise<Reply>): (call: Call) => Promise<Reply> {
   return async (call) => {
     try {

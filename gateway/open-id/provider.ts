@@ -5,16 +5,16 @@ import { HttpError } from '../http/http-error.ts';
 export interface OpenIdSettings {
   readonly issuer: string;
   readonly clientId: string;
-  /** Null: the provider knows this client as a public one. */
+  /** Null for a public client. */
   readonly clientSecret: string | null;
   readonly scope: string;
 }
 
-/** What ties the provider's response to the browser that was sent there. */
+/** The values that bind the provider's response to the browser that started the login. */
 export interface LoginChecks {
   readonly state: string;
   readonly nonce: string;
-  /** The secret behind the challenge (PKCE). */
+  /** The PKCE code verifier. */
   readonly verifier: string;
 }
 
@@ -22,15 +22,15 @@ export interface OpenIdTokens {
   /** The token that brokers check. */
   readonly token: string;
   readonly endsAtMs: number;
-  /** Null: the browser has to log in again when the token ends. */
+  /** If null, the browser must log in again when the token expires. */
   readonly refreshToken: string | null;
 }
 
 const responseSeconds = 10;
-/** For a token that does not tell when it ends. Brokers refuse it earlier if they must. */
+/** The assumed lifetime of a token without an expiry. Brokers may still reject it earlier. */
 const usualLifeMs = 5 * 60_000;
 
-/** The provider where people log in. Every function rejects with an HttpError if the provider does not do its part. */
+/** An OpenID Connect provider. All methods reject with an HttpError if the provider fails. */
 export class OpenIdProvider {
   private readonly settings: OpenIdSettings;
   /** Whether the secret goes in the body instead of a Basic header; undefined until it was first sent. */
@@ -46,7 +46,7 @@ export class OpenIdProvider {
     return { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier() };
   }
 
-  /** The page where the browser logs in. From there it comes back to `returnTo`. */
+  /** The authorization URL, which redirects back to `returnTo`. */
   async loginPage({ state, nonce, verifier }: LoginChecks, returnTo: URL): Promise<URL> {
     const { buildAuthorizationUrl, calculatePKCECodeChallenge } = await loadClient();
     return buildAuthorizationUrl(await this.configured(), {
@@ -59,7 +59,7 @@ export class OpenIdProvider {
     });
   }
 
-  /** @param response the address with which the browser came back. */
+  /** @param response the callback URL. */
   async tokensFor(response: URL, { state, nonce, verifier }: LoginChecks): Promise<OpenIdTokens> {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
@@ -82,7 +82,7 @@ export class OpenIdProvider {
     await this.asClient(() => tokenRevocation(configuration, refreshToken, { token_type_hint: 'refresh_token' }));
   }
 
-  /** Where the browser also ends its session at the provider; null if the provider has no such page. */
+  /** The provider's end-session URL, or null if it has none. */
   async logOutPage(returnTo: URL): Promise<URL | null> {
     const { buildEndSessionUrl } = await loadClient();
     const configuration = await this.configured();
@@ -110,7 +110,7 @@ export class OpenIdProvider {
     }
   }
 
-  /** The provider describes itself once. After a failure the next caller asks again. */
+  /** Runs discovery once. A failure is retried by the next caller. */
   private configured(): Promise<Configuration> {
     this.configuration ??= this.discover().catch((error: Error) => {
       this.configuration = null;
@@ -130,7 +130,7 @@ export class OpenIdProvider {
   }
 }
 
-/** Loaded with the first login, because most gateways have none. */
+/** Loaded on the first login, because most gateways do not use OpenID. */
 const loadClient = (): Promise<typeof import('openid-client')> => import('openid-client');
 
 function isClientRefused(error: unknown): boolean {
@@ -151,7 +151,7 @@ interface TokenResponse {
   readonly expires_in?: number;
 }
 
-/** Brokers check JSON web tokens. Some providers' access tokens are none, but the ID token always is one. */
+/** Brokers validate JWTs. Some providers issue opaque access tokens, but the ID token is always a JWT. */
 function tokensIn(response: TokenResponse): OpenIdTokens {
   const { access_token: access, id_token: id, refresh_token: refreshToken = null, expires_in: seconds } = response;
   const ofAccess = endOf(access);
@@ -160,7 +160,7 @@ function tokensIn(response: TokenResponse): OpenIdTokens {
   return { token, endsAtMs, refreshToken };
 }
 
-/** Undefined for a token that is no JSON web token, or does not tell. */
+/** The token's expiry, or undefined if it is not a JWT or has no `exp`. */
 function endOf(token: string): number | undefined {
   try {
     const { exp } = decodeJwt(token);

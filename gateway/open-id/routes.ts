@@ -9,7 +9,7 @@ const loginPath = '/log-in';
 const returnPath = '/log-in/done';
 const sessionCookie = 'millrace_session';
 const stateCookie = 'millrace_log_in';
-/** The page is kept for each login under way. */
+/** Bounded because the path is stored for each pending login. */
 const maxNextLength = 2000;
 
 export interface OpenIdServices {
@@ -19,11 +19,11 @@ export interface OpenIdServices {
   readonly publicUrl: string | null;
   /** Rejects with an HttpError if brokers do not accept the token. */
   readonly checkToken: (token: string) => Promise<void>;
-  /** Gets the reason if the provider does not revoke a token. */
+  /** Called if the provider fails to revoke a token. */
   readonly notRevoked: (error: HttpError) => void;
 }
 
-/** Sends browsers to the provider and takes them back. */
+/** The routes that redirect browsers to the provider and handle their return. */
 export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRevoked }: OpenIdServices): Route[] {
   // A proxy may serve the console below a path, which it removes from requests.
   const home = publicUrl === null ? '/' : publicUrl.replace(/\/?$/, '/');
@@ -74,17 +74,17 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
   ];
 }
 
-/** The `Authorization` header that a browser's session stands for; null if it has none. */
+/** The `Authorization` header for a browser's session, or null without one. */
 export async function authorizationOfSession(request: Request, sessions: OpenIdSessions): Promise<string | null> {
   const token = await sessions.tokenOf(cookieOf(request, sessionCookie) ?? '');
   return token === null ? null : `Bearer ${token}`;
 }
 
-/** A page of this console, whatever a link asks for. */
+/** Restricts a redirect target to this console. */
 function ownPage(next: string, base: URL): string {
   const page = URL.parse(next, base.href);
   const path = page?.origin === base.origin ? `${page.pathname}${page.search}${page.hash}` : '';
-  // A normalized path can begin with two slashes, which browsers take for a host (RFC 9700, 4.11).
+  // A normalized path can start with two slashes, which browsers interpret as a host (RFC 9700, 4.11).
   const isOwn = /^\/(?![/\\])/.test(path) && path.startsWith(base.pathname);
   return isOwn && path.length <= maxNextLength ? path : base.pathname;
 }
@@ -93,7 +93,7 @@ function movedTo(address: string, setCookie: string): Reply {
   return new Reply(302, null, { Location: address, 'Set-Cookie': setCookie, 'Cache-Control': 'no-store' });
 }
 
-/** A cookie that ends with the browser, that scripts cannot read, and that other sites' forms do not bring. */
+/** A session cookie that scripts cannot read and cross-site forms do not send. */
 function cookie(name: string, value: string, { protocol, pathname }: URL): string {
   return `${name}=${value}; Path=${pathname}; HttpOnly; SameSite=Lax${protocol === 'https:' ? '; Secure' : ''}`;
 }

@@ -4,7 +4,7 @@ import { HttpError } from '../http/http-error.ts';
 import type { LoginChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
 
 interface Login extends LoginChecks {
-  /** The address that began it. */
+  /** The IP address that started the login. */
   readonly owner: string;
   readonly next: string;
   readonly returnTo: URL;
@@ -23,14 +23,14 @@ const loginMs = 10 * 60_000;
 const maxLogins = 1000;
 const maxSessions = 2000;
 const idleMs = 12 * 3_600_000;
-/** A token is renewed so long before it ends. */
+/** A token is refreshed this long before it expires. */
 const renewalMs = 30_000;
 
 type Provider = Pick<OpenIdProvider, 'newChecks' | 'loginPage' | 'tokensFor' | 'renewed' | 'revoke'>;
 
 /**
- * Browsers that log in at an OpenID provider. Tokens stay in the gateway, and the browser gets a random name for its
- * session. All lists are bounded, and the address or user with the most entries loses its oldest one.
+ * Browser sessions for OpenID logins. Tokens stay in the gateway, and the browser gets a random session ID. All tables
+ * are bounded, and evict the oldest entry of the address or user that has the most.
  */
 export class OpenIdSessions {
   private readonly provider: Provider;
@@ -59,10 +59,10 @@ export class OpenIdSessions {
   }
 
   /**
-   * Throws an HttpError if the response belongs to no login of this browser.
+   * Throws an HttpError unless the response matches a login started by this browser.
    *
-   * @param response the parameters with which the browser came back.
-   * @param state the state that this browser was sent away with.
+   * @param response the callback parameters.
+   * @param state the state issued to this browser.
    * @param check rejects for a token that must not get a session.
    */
   async finish(
@@ -90,7 +90,7 @@ export class OpenIdSessions {
     if (session === undefined) return null;
     const nowMs = this.now();
     if (nowMs - session.usedAtMs > idleMs) return this.ended(name);
-    // The order of a Map is the order of use here, so the oldest session is the first one.
+    // Reinsert the session to keep the Map in LRU order.
     this.sessions.delete(name);
     this.sessions.set(name, session);
     session.usedAtMs = nowMs;
@@ -98,7 +98,7 @@ export class OpenIdSessions {
     return this.now() < session.tokens.endsAtMs ? session.tokens.token : this.ended(name);
   }
 
-  /** Returns whether there was such a session. Rejects if the provider does not revoke its token; it has ended anyway. */
+  /** Returns whether the session existed. Rejects if token revocation fails, but the session ends regardless. */
   async end(name: string): Promise<boolean> {
     const session = this.sessions.get(name);
     if (session === undefined) return false;
@@ -113,7 +113,7 @@ export class OpenIdSessions {
     return null;
   }
 
-  /** Requests at the same time share a renewal. If it fails, the old token counts until it ends. */
+  /** Concurrent requests share a refresh. If it fails, the old token is used until it expires. */
   private async renew(session: Session): Promise<void> {
     const { refreshToken } = session.tokens;
     if (refreshToken === null) return;

@@ -1,14 +1,14 @@
 import type { AvroField, AvroSchema } from '../registry/avro/schema.ts';
 import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
 
-/** A record may contain itself, so a value could be nested deeper than the stack allows. */
+/** Records can be recursive, so a value could otherwise overflow the stack. */
 const maxLevels = 500;
-/** Empty values take no bytes, so a few bytes could claim any number of them, which readers would have to make. */
+/** Empty values take no bytes, so a tiny payload could make readers allocate any number of them. */
 const maxEmptyItems = 100_000;
 
-/** Compares values with an Avro schema, without making them. */
+/** Validates values against an Avro schema without decoding them. */
 export function avroMisfits(schema: AvroSchema): FindMisfit {
-  // Serializers write a value of this type as it is, without its length.
+  // Serializers write top-level bytes without a length prefix.
   if (schema.kind === 'bytes') return () => null;
   return (content) => {
     const walk = new AvroWalk(content);
@@ -19,7 +19,7 @@ export function avroMisfits(schema: AvroSchema): FindMisfit {
 class AvroWalk {
   private readonly bytes: Buffer;
   private at = 0;
-  /** The field in which each level is, for messages. */
+  /** The current field at each level, for error messages. */
   private readonly fields: (AvroField | null)[] = [];
   private level = 0;
 
@@ -97,7 +97,7 @@ class AvroWalk {
         if (isMap) this.text();
         this.value(schema);
         if (this.at > before) continue;
-        // The others are empty, too.
+        // The remaining items are empty too.
         if (items > maxEmptyItems) throw this.misfit(`it has ${items} empty values`);
         break;
       }
@@ -139,7 +139,7 @@ class AvroWalk {
     throw this.misfit('a number is longer than 64 bits');
   }
 
-  /** With the path of the field. */
+  /** Builds an error that includes the field path. */
   private misfit(reason: string): Misfit {
     const names = this.fields.slice(1, this.level + 1).flatMap((field) => field?.name ?? []);
     return new Misfit(names.length === 0 ? reason : `${names.join('.')}: ${reason}`);

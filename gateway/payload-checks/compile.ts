@@ -8,12 +8,11 @@ import type { FindMisfit } from './misfit.ts';
 import { protobufMisfits } from './protobuf.ts';
 
 /**
- * Makes the comparison for a schema. Throws an error with the reason if there can be none. This, and the comparison, may
- * take any time.
+ * Compiles a validator for a schema, or throws with the reason. Neither compiling nor validating is bounded in time.
  */
 export function compileMisfits(content: SchemaContent, dependencies: readonly Dependency[]): FindMisfit {
   const { schema, schemaType, ruleSet } = content;
-  // Clients encrypt such contents as a whole.
+  // With encoding rules, clients encrypt the whole payload.
   if (ruleSet?.encodingRules?.some(({ disabled }) => disabled !== true)) return () => null;
   switch (schemaType) {
     case 'AVRO':

@@ -5,7 +5,7 @@ import { valueCheck } from '../registry/json/value-misfits.ts';
 import type { Dependency } from '../registry/schema-format.ts';
 import type { FindMisfit } from './misfit.ts';
 
-/** Compares JSON values with a schema. Throws InvalidSchema. */
+/** Validates JSON values against a schema. Throws InvalidSchema. */
 export function jsonMisfits(schema: string, dependencies: readonly Dependency[]): FindMisfit {
   const check = valueCheck(schema, dependencies);
   const text = new TextDecoder('utf-8', { fatal: true });

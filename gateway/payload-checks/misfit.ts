@@ -1,19 +1,19 @@
 import { isUtf8 } from 'node:buffer';
 
 /**
- * Compares the content of a key or value with its schema, and returns why it does not fit, or null. `indexes` has the
- * place of a Protobuf message if a header names the schema; otherwise the content begins with it.
+ * Validates a key or value against its schema, and returns the violation or null. `indexes` holds the Protobuf message
+ * indexes if a header names the schema; otherwise they prefix the content.
  */
 export type FindMisfit = (content: Buffer, indexes: Buffer | null) => string | null;
 
-/** Ends a comparison. Its message is a reason for clients. */
+/** Aborts a validation. Its message is returned to the client. */
 export class Misfit extends Error {}
 
 const shortText = 32;
 
-/** Refuses texts that are not UTF-8, which some readers cannot read. */
+/** Rejects invalid UTF-8, which some consumers cannot decode. */
 export function checkText(bytes: Buffer, at: number, end: number): void {
-  // Most texts are short and ASCII, and then this costs less than a call of Node's check.
+  // Fast path for short ASCII strings, which is cheaper than calling Node's check.
   if (end - at <= shortText) {
     let place = at;
     while (place < end && bytes[place]! < 0x80) place++;
@@ -22,7 +22,7 @@ export function checkText(bytes: Buffer, at: number, end: number): void {
   if (!isUtf8(bytes.subarray(at, end))) throw new Misfit('a string is not valid UTF-8');
 }
 
-/** Calls `compare`, which throws a Misfit for a reason. */
+/** Runs `compare`, and returns the message of any Misfit that it throws. */
 export function reasonOf(compare: () => void): string | null {
   try {
     compare();

@@ -2,7 +2,7 @@ import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt';
 import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
 
-/** How Protobuf encodes a field; the low bits of each tag. */
+/** The Protobuf wire types, stored in the low bits of each tag. */
 const wire = { varint: 0, eightBytes: 1, sized: 2, groupStart: 3, groupEnd: 4, fourBytes: 5 } as const;
 const maxLevels = 100;
 
@@ -17,7 +17,7 @@ const wireOf: Readonly<Partial<Record<ScalarType, number>>> = {
   [ScalarType.BYTES]: wire.sized,
 };
 
-/** What the comparison needs of a message's fields, by their numbers. */
+/** The field information needed for validation, by field number. */
 interface Layout {
   readonly fields: Map<number, FieldLayout>;
   readonly required: readonly string[];
@@ -25,7 +25,7 @@ interface Layout {
 
 interface FieldLayout {
   readonly name: string;
-  /** Of one value. Repeated numbers may also lie in one piece. */
+  /** The wire type of one value. Repeated numbers may also be packed. */
   readonly wire: number;
   readonly isRepeated: boolean;
   readonly isRequired: boolean;
@@ -34,8 +34,8 @@ interface FieldLayout {
 }
 
 /**
- * Compares values with the messages of a Protobuf schema. Unknown fields are accepted, because newer versions of a
- * schema may add some. `messageAt` finds a message by its place, and throws for a place that has none.
+ * Validates values against a Protobuf schema. Unknown fields are accepted, because newer schema versions may add them.
+ * `messageAt` resolves message indexes, and throws for invalid ones.
  */
 export function protobufMisfits(messageAt: (path: readonly number[]) => DescMessage | undefined): FindMisfit {
   const layouts = new Map<DescMessage, Layout>();
@@ -56,7 +56,7 @@ function layoutOf(type: DescMessage, layouts: Map<DescMessage, Layout>): Layout 
   const fields = new Map<number, FieldLayout>();
   const required = type.fields.filter(isRequired).map(({ name }) => name);
   const layout: Layout = { fields, required };
-  // A message may contain itself.
+  // Register the layout first, because messages can be recursive.
   layouts.set(type, layout);
   for (const field of type.fields) fields.set(field.number, fieldLayout(field, layouts));
   return layout;
@@ -99,7 +99,7 @@ class Walk {
     this.bytes = bytes;
   }
 
-  /** The place of a message, after the places of those that contain it. A zero stands for the first message. */
+  /** Reads the message indexes, outermost first. A single zero means the first message. */
   path(): number[] {
     const count = this.index();
     if (count > maxLevels) throw new Misfit(`it refers to a message nested ${count} levels deep`);
@@ -142,7 +142,7 @@ class Walk {
     } else this.plain(expected, end);
   }
 
-  /** Repeated numbers in one piece. */
+  /** Walks a packed repeated field. */
   private packed(name: string, sort: number, end: number): void {
     while (this.at < end) this.plain(sort, end);
     if (this.at !== end) throw new Misfit(`field ${name} ends too early`);
@@ -163,7 +163,7 @@ class Walk {
     }
   }
 
-  /** The end of a field that begins with its size. */
+  /** The end of a length-delimited field. */
   private sized(end: number): number {
     const size = this.varint(end);
     if (size > end - this.at) throw new Misfit('unexpected end of data');

@@ -3,7 +3,7 @@ import { BroadcastChannel } from 'node:worker_threads';
 import { payloadLimits } from '../../engine/base/payload-limits.ts';
 import type { NumberedResponse, SchemaRequest, SchemaResponse } from './schema-responses.ts';
 
-/** Asks the thread that reads schemas for them. */
+/** Requests schemas from the thread that loads them. */
 export class SchemaRequests implements Disposable {
   readonly address: string;
   private readonly replyTo = `millrace-schema-responses-${randomUUID()}`;
@@ -20,7 +20,7 @@ export class SchemaRequests implements Disposable {
       const { number, response } = data as NumberedResponse;
       this.waiting.get(number)?.(response);
     };
-    // A thread without a pending request may end.
+    // Let the thread exit when no request is pending.
     this.requests.unref();
     this.responses.unref();
   }

@@ -14,23 +14,22 @@ export interface SchemaRequest {
   readonly number: number;
   readonly subject: string;
   readonly schema: SchemaName;
-  /** Of the schema that the thread has already; null if it has none. */
+  /** The fingerprint of the thread's cached schema, or null. */
   readonly fingerprint: string | null;
 }
 
 export type SchemaResponse =
   | { readonly kind: 'schema'; readonly stored: StoredSchema }
-  /** It is still the one with that fingerprint. */
+  /** The cached schema is still current. */
   | { readonly kind: 'same' }
   | { readonly kind: 'unknown' }
-  /** It cannot be used, for this reason. */
   | { readonly kind: 'unusable'; readonly reason: string };
 
 export interface StoredSchema {
   readonly content: SchemaVersion;
-  /** In the order in which they can be read. */
+  /** In dependency order. */
   readonly dependencies: readonly Dependency[];
-  /** Changes with any of the texts. */
+  /** Changes whenever the schema or a dependency does. */
   readonly fingerprint: string;
   readonly textBytes: number;
 }
@@ -40,7 +39,7 @@ export interface NumberedResponse {
   readonly response: SchemaResponse;
 }
 
-/** Gives schemas to the background threads of this process that compare records with them. */
+/** Serves schemas to this process's background threads, which validate records against them. */
 export class SchemaResponses implements Disposable {
   private readonly state: RegistryState;
   private readonly channel: BroadcastChannel;

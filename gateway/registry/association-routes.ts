@@ -3,8 +3,8 @@ import type { Registry } from './registry.ts';
 import { pages } from './responses.ts';
 
 /**
- * Newer clients ask first which subject a topic is bound to. Nothing can be bound here, so they take the subject that is
- * named after the topic.
+ * Newer clients first look up a topic's associated subject. Associations are not supported, so they fall back to the
+ * topic name strategy.
  */
 export function associationRoutes(registry: () => Promise<Registry>): Route[] {
   const paths = [

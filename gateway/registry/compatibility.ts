@@ -7,8 +7,8 @@ export interface OlderSchema {
 }
 
 /**
- * Why a new schema may not follow the older ones, which are sorted by version; empty if it may. `isLenient`: properties
- * of a JSON schema may come and go. Throws TooManySteps.
+ * The reasons why a new schema is incompatible with the older ones, which are sorted by version. `isLenient` allows
+ * adding and removing JSON Schema properties. Throws TooManySteps.
  */
 export function incompatibilities(
   level: CompatibilityLevel,

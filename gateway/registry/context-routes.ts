@@ -31,12 +31,11 @@ export function contextRoutes(registry: () => Promise<Registry>): Route[] {
   ];
 }
 
-/** Paths with a form for a subject that also serves contexts. */
+/** Paths whose per-subject variant already handles contexts. */
 const withoutSubject = ['/config', '/mode'];
 
 /**
- * The same routes below `/contexts/NAME`, where subjects belong to this context. So clients that do not know contexts
- * can use one: it is a part of the registry's address.
+ * Mounts the routes under `/contexts/NAME`, so that clients without context support can select one in the registry URL.
  */
 export function inEachContext(routes: readonly Route[]): Route[] {
   return routes

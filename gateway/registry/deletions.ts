@@ -6,7 +6,7 @@ import type { StoredRecord } from './stored-records.ts';
 import { isInScope } from './subjects.ts';
 import type { SchemaVersion } from './types.ts';
 
-/** Versions are deleted softly first, when they can still read old records, and then for good. */
+/** Versions are first soft-deleted, which keeps old records readable, and then hard-deleted. */
 export class Deletions {
   private readonly state: RegistryState;
   private readonly settings: Settings;
@@ -58,7 +58,7 @@ export class Deletions {
     return { records: [{ kind: 'context', context, isThere: false }], response: undefined };
   }
 
-  /** Records that remove what is set for a subject alone. */
+  /** Tombstones for a subject's own settings. */
   private settingsOf(subject: string): StoredRecord[] {
     const records: StoredRecord[] = [];
     if (this.state.mode(subject) !== undefined) records.push({ kind: 'mode', subject, value: null });
@@ -66,7 +66,7 @@ export class Deletions {
     return records;
   }
 
-  /** Softly deleted versions still read old records, so they need what they refer to until they are deleted for good. */
+  /** Soft-deleted versions still decode old records, so they need their references until they are hard-deleted. */
   private refuseReferenced(subject: string, version: number, isUser: (referrer: SchemaVersion) => boolean): void {
     if (this.state.referrers(subject, version).some(isUser)) throw refused.isReferenced(subject, version);
   }

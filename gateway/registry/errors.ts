@@ -1,6 +1,6 @@
 import { HttpError } from '../http/http-error.ts';
 
-/** The registry's errors, with the codes and texts that programs know. */
+/** The registry's errors, with the codes and messages that clients expect. */
 export const refused = {
   subjectNotFound: (subject: string) => new HttpError(40401, `Subject '${subject}' not found.`),
   versionNotFound: (version: number | string) =>

@@ -14,7 +14,10 @@ const readTimeoutMs = 10_000;
  */
 export class FailbackWatch {
   private readonly topic: string;
-  /** When the topic was last known to be writable and to agree with the state. Adopting a topic raises its epoch by far. */
+  /**
+   * The leader epoch at which the topic was last writable and consistent with the state. Adopting a topic raises its
+   * epoch by a large step.
+   */
   private writableEpoch: number | null = null;
   private last: Pick<ReadRecord, 'offset' | 'timestampMs'> | null = null;
 
@@ -22,7 +25,7 @@ export class FailbackWatch {
     this.topic = topic;
   }
 
-  /** The state is empty, and is about to be read from this topic. */
+  /** Called before the empty state is loaded from this topic. */
   async begin(client: Client, topic: KnownTopic): Promise<void> {
     this.last = null;
     this.writableEpoch = (await this.isMirrored(client, topic)) ? null : epochOf(topic);

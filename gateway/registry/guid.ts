@@ -2,8 +2,8 @@ import { createHash, type Hash, hash as hashOf } from 'node:crypto';
 import type { Metadata, Rule, RuleSet, SchemaContent } from './types.ts';
 
 /**
- * The digest of a schema with everything that belongs to it. Every registry of this kind computes the same digest, so
- * it identifies a schema even where ids differ. It is computed once for each object.
+ * The digest of a schema's full content. All compatible registries compute the same value, so it identifies a schema
+ * even where IDs differ. Cached per object.
  */
 export function digestOf(content: SchemaContent): Buffer {
   const known = digests.get(content) ?? computed(content);
@@ -13,7 +13,7 @@ export function digestOf(content: SchemaContent): Buffer {
 
 const digests = new WeakMap<SchemaContent, Buffer>();
 
-/** The digest as the key of a map. A registry computes all keys when it starts, and a buffer costs more than the digest. */
+/** The digest as a map key. All keys are computed at startup, and allocating a buffer costs more than hashing. */
 export function digestKeyOf(content: SchemaContent): string {
   return isOnlyText(content) ? hashOf('md5', content.schema, 'binary') : digestOf(content).toString('latin1');
 }
@@ -44,13 +44,13 @@ function computed({ schema, references, metadata, ruleSet }: SchemaContent): Buf
   return hash.digest();
 }
 
-/** The digest as clients write it. */
+/** Formats a digest as the GUID that clients use. */
 export function guidOf(digest: Buffer): string {
   const hex = digest.toString('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** The reverse. Another text gives another number of bytes. */
+/** The inverse of `guidOf`. Invalid text yields a buffer of the wrong length. */
 export function digestOfGuid(guid: string): Buffer {
   return Buffer.from(guid.replaceAll('-', ''), 'hex');
 }

@@ -2,7 +2,7 @@ import { refused } from './errors.ts';
 import { metadataOf, ruleSetOf } from './rule-fields.ts';
 import { type Config, type Metadata, type Rule, type RuleSet, ruleKinds, type SchemaContent } from './types.ts';
 
-/** The settings that give metadata and rules to each new version of a subject, and how they are read. */
+/** Parsers for the settings that add metadata and rules to each new version of a subject. */
 const additions = {
   defaultMetadata: metadataOf,
   overrideMetadata: metadataOf,
@@ -10,7 +10,7 @@ const additions = {
   overrideRuleSet: ruleSetOf,
 } as const;
 
-/** The settings after they were read. */
+/** The parsed settings. */
 interface Additions {
   readonly defaultMetadata?: Metadata;
   readonly overrideMetadata?: Metadata;
@@ -29,13 +29,13 @@ export function withoutAdditions(config: Config): Config {
   return Object.fromEntries(Object.entries(config).filter(([name]) => !isAddition(name)));
 }
 
-/** Null, which takes a setting back, becomes undefined. Throws HttpError if metadata or rules have wrong types. */
+/** Null, which removes a setting, becomes undefined. Throws HttpError for mistyped metadata or rules. */
 function withCheckedAdditions(config: Config): Config & Additions {
   const read = ([name, value]: [string, unknown]) => [name, isAddition(name) ? additions[name](value, name) : value];
   return Object.fromEntries(Object.entries(config).map(read));
 }
 
-/** The schema itself. A request that only changes metadata or rules has no text, and means the one of the newest version. */
+/** Fills in the latest version's text for a request that changes only metadata or rules. */
 export function withText(content: SchemaContent, newest: SchemaContent | undefined): SchemaContent {
   if (content.schema.trim() !== '') return content;
   if (newest === undefined) throw refused.invalidSchema('Empty schema');
@@ -44,8 +44,8 @@ export function withText(content: SchemaContent, newest: SchemaContent | undefin
 }
 
 /**
- * The schema as a new version. Serializers send only its text, so it keeps the metadata and the rules of the newest
- * version, unless it brings its own. Those of the settings are added. Throws HttpError if they are invalid.
+ * Serializers send only the schema text, so a new version inherits the latest version's metadata and rules unless it
+ * has its own. The configured ones are merged in. Throws HttpError if they are invalid.
  */
 export function withInheritance(
   content: SchemaContent,
@@ -59,7 +59,7 @@ export function withInheritance(
   return isUnchanged ? content : { ...content, metadata, ruleSet };
 }
 
-/** Where both have a tag or property of one name, the later one holds. */
+/** The later metadata wins for tags and properties with the same name. */
 function mergedMetadata(first: Metadata | undefined, later: Metadata | undefined): Metadata | undefined {
   if (first === undefined || later === undefined) return first ?? later;
   const merged = {

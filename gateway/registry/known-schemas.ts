@@ -17,7 +17,7 @@ export class KnownSchemas {
     this.#schemas = schemas;
   }
 
-  /** The newest of the versions that have this schema, by the first of its forms that one has. */
+  /** The newest version that matches the schema, trying its forms in order. */
   among(
     versions: readonly SchemaVersion[],
     subject: string,
@@ -33,7 +33,7 @@ export class KnownSchemas {
     return undefined;
   }
 
-  /** Empty metadata is the same as metadata that only notes the version's number. */
+  /** Empty metadata matches metadata that holds only the version number. */
   #onlyNoted(
     versions: readonly SchemaVersion[],
     subject: string,
@@ -61,7 +61,7 @@ export class KnownSchemas {
     const compared = candidates.map((each) => this.#comparable(each, each.subject));
     const ordered = isNormalized ? { ...content, references: sortedReferences(content.references) } : content;
     const wanted = this.#comparable(ordered, subject);
-    // A version that was registered in exactly this way comes first, then one that only notes its number besides.
+    // Prefer an exact match to one that differs only by the version number in its metadata.
     const withDigests = (exact: Buffer, comparable: Buffer): SchemaVersion | undefined =>
       candidates.findLast((each) => digestOf(each).equals(exact)) ??
       candidates[compared.findLastIndex((each) => digestOf(each).equals(comparable))];
@@ -77,8 +77,8 @@ export class KnownSchemas {
     const rounded = isProtobuf ? schema : roundedText(schema);
     const older = rounded === schema ? undefined : withDigests(digest, digestOf({ ...wanted, schema: rounded }));
     if (older !== undefined) return older;
-    // A compiled Protobuf file says more than its text: only their normal forms are the same. In Avro, the order of
-    // attributes never counts.
+    // A Protobuf descriptor has more detail than its text, so only the normalized forms match. In Avro, attribute order
+    // never matters.
     const isByNormalForm = isAvro || (isNormalized && isProtobuf);
     const form =
       isByNormalForm && !isNormalized
@@ -90,7 +90,10 @@ export class KnownSchemas {
     return this.#writtenOut(candidates, digest);
   }
 
-  /** Schemas of earlier times may break rules for new ones, which are tried first: then a new schema is read only once. */
+  /**
+   * Stored schemas may violate the rules for new ones. Those rules are tried first, so that a new schema is parsed only
+   * once.
+   */
   #canonical(content: SchemaContent, subject: string, isNormalized: boolean): string {
     try {
       return this.#schemas.canonical(content, subject, isNormalized, true);
@@ -100,7 +103,7 @@ export class KnownSchemas {
     }
   }
 
-  /** Avro's serializers send a schema without references, with the types of the others written out. */
+  /** Avro serializers send a schema with its references inlined. */
   #writtenOut(candidates: readonly SchemaVersion[], digest: Buffer): SchemaVersion | undefined {
     const referring = candidates.filter(({ references }) => references.length > 0);
     if (referring.length === 0) return undefined;
@@ -111,7 +114,7 @@ export class KnownSchemas {
     });
   }
 
-  /** Without the version's own number, and with the number that each reference to the newest version stands for. */
+  /** Drops the version number from the metadata, and resolves references to the latest version. */
   #comparable<Content extends SchemaContent>(content: Content, parent: string): Content {
     const plain = withoutNotedVersion(content);
     if (plain.references.every(({ version }) => version !== -1)) return plain;

@@ -5,10 +5,10 @@ import { type EncodedRecord, encodeRecord, type StoredRecord } from './stored-re
  * each form needs its own tombstone. Otherwise the old record returns when our tombstone has expired.
  */
 export class LegacyKeys {
-  /** The forms that have a value, by the key that this registry writes. */
+  /** The live legacy forms, by this registry's form of the key. */
   private readonly forms = new Map<string, Set<string>>();
 
-  /** Notes a record of the topic, and what it was decoded to. */
+  /** Tracks the key form of a record read from the topic. */
   note({ key, value }: EncodedRecord, record: StoredRecord): void {
     // Only the key is needed, and the value of a schema is costly to encode.
     const own = encodeRecord(record.kind === 'schema' ? { ...record, value: null } : record).key;
@@ -20,7 +20,7 @@ export class LegacyKeys {
     else this.forms.set(own, forms);
   }
 
-  /** The record, and before a tombstone those for the other forms of its key. */
+  /** Encodes a record. A tombstone is preceded by tombstones for its key's legacy forms. */
   encode(record: StoredRecord): EncodedRecord[] {
     const encoded = encodeRecord(record);
     const forms = encoded.value === null ? [...(this.forms.get(encoded.key) ?? [])] : [];

@@ -15,21 +15,21 @@ import { defaultContext, isSubjectName, referredSubject, splitSubject } from './
 import type { TagEdits } from './tags/entity.ts';
 import type { Config, SchemaContent, SchemaVersion } from './types.ts';
 
-/** Longer texts would hold this thread. */
+/** Longer texts would block the thread. */
 const maxLaidOut = 64 * 1024;
 
 export interface Registration {
-  /** An empty text stands for the schema of the newest version. */
+  /** An empty text means the latest version's schema. */
   readonly content: SchemaContent;
   readonly normalize: boolean;
   /** Only in mode IMPORT. */
   readonly id?: number | undefined;
   /**
-   * Zero or nothing stands for the version that has the schema, or else for the next one. -1 stands for the newest if it
-   * has the schema, or else for the next one. Others must be the number of the next one, except in mode IMPORT.
+   * 0 or undefined reuses any version with this schema, and -1 reuses only the latest; otherwise both create the next
+   * version. Any other value must be the next version number, except in IMPORT mode.
    */
   readonly version?: number | undefined;
-  /** Whether the schema may be incompatible. */
+  /** Skips the compatibility check. */
   readonly isForced?: boolean;
   readonly tagEdits?: TagEdits | undefined;
   /** Whether the inline tags of the newest version are copied. */
@@ -80,7 +80,10 @@ export class NewVersions {
     return { records: [...this.recordsBefore(stored, isImport), recordOf(stored, stored)], response: stored };
   }
 
-  /** Why the schema may not follow these versions, by the subject's settings. Throws HttpError for an invalid schema. */
+  /**
+   * The reasons why the schema is incompatible with these versions under the subject's settings. Throws HttpError for
+   * an invalid schema.
+   */
   incompatibilities(subject: string, content: SchemaContent, versions: readonly SchemaVersion[]): readonly string[] {
     const config = this.settings.configFor(subject);
     const { compatibilityGroup: group } = config;
@@ -97,7 +100,7 @@ export class NewVersions {
     return [...reasons, `{validateFields: '${reserved !== null}', compatibility: '${level}'}`];
   }
 
-  /** The registration with the tags that it asks for written into its schema. */
+  /** Applies the registration's tag changes to its schema. */
   private withTags(
     subject: string,
     registration: Registration,
@@ -145,8 +148,8 @@ export class NewVersions {
   }
 
   /**
-   * A context gets its record with its first schema. Softly deleted versions with the same schema are not needed any
-   * more, unless another schema refers to them. In other subjects they only give way to an import with other metadata.
+   * A context record is written with the context's first schema. Soft-deleted versions of the same schema are removed
+   * unless referenced. In other subjects, they are removed only by an import with different metadata.
    */
   private recordsBefore(stored: SchemaVersion, isImport: boolean): StoredRecord[] {
     const { context } = splitSubject(stored.subject);
@@ -162,7 +165,7 @@ export class NewVersions {
     ];
   }
 
-  /** A Protobuf schema that an earlier version has stored for another subject keeps its text, and so its id. */
+  /** A Protobuf schema that an earlier release stored under another subject keeps its text, and thus its ID. */
   private asStored(subject: string, sent: SchemaContent, canonical: SchemaContent): SchemaContent {
     const { context } = splitSubject(subject);
     if (sent.schemaType !== 'PROTOBUF' || sent.schema.length > maxLaidOut) return canonical;
@@ -191,7 +194,7 @@ export class NewVersions {
   }
 }
 
-/** A number that only the newest version notes must not keep the schema of an older one from being found. */
+/** A version number inherited from the latest version must not prevent a match with an older one. */
 export function soughtAs(content: SchemaContent, sent: SchemaContent): SchemaContent {
   return notedVersion(sent) === undefined ? withoutNotedVersion(content) : content;
 }

@@ -1,20 +1,20 @@
 import type { Metadata, SchemaContent } from './types.ts';
 
-/** Some clients and registries note the number of a version in its metadata. */
+/** Some clients and registries store the version number in the metadata. */
 const property = 'confluent:version';
 
 export function notedVersion({ metadata }: SchemaContent): string | undefined {
   return metadata?.properties?.[property];
 }
 
-/** With the right number, if it has one or `isWanted`. */
+/** Sets the version property, if it is already present or `isWanted`. */
 export function withNotedVersion(content: SchemaContent, version: number, isWanted: boolean): SchemaContent {
   if (!isWanted && notedVersion(content) === undefined) return content;
   const properties = { ...content.metadata?.properties, [property]: `${version}` };
   return { ...content, metadata: { ...content.metadata, properties } };
 }
 
-/** For comparisons: the same schema has another number in each version. Always the same object for one schema. */
+/** Removes the version property for comparisons, since it differs in each version. The result is cached per schema. */
 export function withoutNotedVersion<Content extends SchemaContent>(content: Content): Content {
   if (notedVersion(content) === undefined) return content;
   const known = (plain.get(content) as Content | undefined) ?? withoutProperty(content);

@@ -20,7 +20,7 @@ export function checkDefaults(schema: AvroSchema, seen = new Set<AvroRecord>(), 
   }
 }
 
-/** A default may contain others, and each may be tried with each type of a union. */
+/** Defaults can be nested, and each may be tried against every branch of a union. */
 const maxSteps = 1_000_000;
 
 function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boolean {
@@ -51,12 +51,12 @@ function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boo
         )
       );
     default:
-      // Values of strings, bytes, enums and fixed types are all written as text.
+      // Strings, bytes, enums and fixed values are all written as JSON strings.
       return typeof value === 'string';
   }
 }
 
-/** Also 1.0 is no whole number in Avro. */
+/** In Avro, 1.0 is not an integer. */
 function isWhole(value: unknown, bits: number): boolean {
   if (typeof value !== 'bigint' && !Number.isInteger(value)) return false;
   const whole = BigInt(value as number | bigint);

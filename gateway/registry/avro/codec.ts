@@ -3,8 +3,8 @@ import { withPlainNumbers } from '../../http/json-text.ts';
 import { type AvroRecord, type AvroSchema, type AvroUnion, isNamed, type Primitive } from './schema.ts';
 
 /**
- * Values as Avro writes them in JSON. A value of a union is an object with the name of its branch, unless it is null.
- * Bytes are texts with one character for each byte. Numbers beyond 2^53 are bigints.
+ * Encodes a value given in Avro's JSON encoding. A non-null union value is an object keyed by its branch name. Bytes
+ * are strings with one character per byte. Integers beyond 2^53 are bigints.
  */
 export function encodeAvro(schema: AvroSchema, value: unknown): Uint8Array {
   const writer = new Writer();
@@ -20,11 +20,11 @@ export function decodeAvro(schema: AvroSchema, bytes: Uint8Array): unknown {
   return value;
 }
 
-/** A record may contain itself, so a value could be nested deeper than the stack allows. */
+/** Records can be recursive, so a value could otherwise overflow the stack. */
 const maxLevels = 500;
 /** Empty values take no bytes, so a few bytes could claim any number of them. */
 const maxEmptyItems = 100_000;
-/** A default may contain others, and each may be tried with each type of a union. */
+/** Defaults can be nested, and each may be tried against every branch of a union. */
 const maxAttempts = 100_000;
 
 function invalid(reason: string): HttpError {
@@ -33,7 +33,7 @@ function invalid(reason: string): HttpError {
 
 class Writer {
   readonly parts: Uint8Array[] = [];
-  /** Of a writer that tries a branch of a union, and those within it. */
+  /** The step count shared by a writer that tries a union branch and its nested writers. */
   readonly #attempts: { steps: number } | undefined;
 
   constructor(attempts?: { steps: number }) {
@@ -144,7 +144,7 @@ class Writer {
     this.parts.push(bytes);
   }
 
-  /** Small numbers take few bytes, whether positive or negative. */
+  /** Writes a zigzag varint. */
   #long(value: bigint): void {
     const bytes: number[] = [];
     let rest = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));

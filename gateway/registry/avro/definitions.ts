@@ -3,10 +3,10 @@ import { namespaceOf, qualify } from './schema.ts';
 
 type Node = Readonly<Record<string, unknown>>;
 
-/** Where a type is defined: a schema may use it before. */
+/** A type's definition, which may come after its first use. */
 export interface Definition {
   readonly node: Node;
-  /** Around it. */
+  /** The enclosing namespace. */
   readonly namespace: string;
 }
 

@@ -51,7 +51,7 @@ class ParsedAvro implements ParsedSchema {
     return decodeAvro(this.schema, bytes);
   }
 
-  /** `resolved`: with the types of other schemas written out. */
+  /** The `resolved` format inlines the referenced types. */
   formatted(format: string): string {
     return format === 'resolved' ? writeAvroSchema(this.schema) : this.canonical;
   }

@@ -1,8 +1,8 @@
 import { WrittenNumber } from '../../http/json-text.ts';
 
 /**
- * A value of a default or an attribute, as Avro's own library writes it: whole numbers keep their digits, and others get
- * the form that Java gives them (0.0, 1.0E10, "NaN").
+ * Formats a default or attribute as Avro's Java library does: integers keep their digits, and other numbers use Java's
+ * notation (0.0, 1.0E10, "NaN").
  */
 export function javaValue(value: unknown): unknown {
   if (typeof value === 'bigint') return new WrittenNumber(String(value));
@@ -13,14 +13,14 @@ export function javaValue(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, javaValue(each)]));
 }
 
-/** Reads the text that Java writes for numbers which JSON lacks, and any other number. Undefined for other texts. */
+/** Parses a number, including Java's NaN and Infinity. Returns undefined for other text. */
 export function javaNumber(text: string): number | undefined {
   const number = text.trim();
   if (/^[+-]?(?:NaN|Infinity)$/.test(number)) return Number(number.replace(/[+-]NaN/, 'NaN'));
   return /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[fFdD]?$/.test(number) ? Number.parseFloat(number) : undefined;
 }
 
-/** From here on, and below the other limit, Java writes an exponent. */
+/** Java uses scientific notation outside this range. */
 const [large, small] = [1e7, 1e-3];
 
 function javaFraction(value: number): WrittenNumber | string {

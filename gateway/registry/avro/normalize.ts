@@ -4,8 +4,8 @@ import { isNumber } from '../json/numbers.ts';
 import { type AvroField, type AvroNamed, type AvroSchema, isNamed, type Properties } from './schema.ts';
 
 /**
- * The same schema in the one form that Confluent's registry gives to schemas which differ only in the order of their
- * attributes or aliases, in an empty documentation, or in how a default is written.
+ * Normalizes a schema as Confluent's registry does, removing differences in attribute and alias order, empty docs, and
+ * the notation of defaults.
  */
 export function normalizedAvro(schema: AvroSchema, done = new Map<AvroNamed, AvroNamed>()): AvroSchema {
   if (schema.kind === 'union')
@@ -39,7 +39,7 @@ function remembered(schema: AvroNamed, normalized: AvroNamed, done: Map<AvroName
 
 const ofLogicalTypes = ['logicalType', 'precision', 'scale'];
 
-/** Those of a logical type come first. */
+/** Logical type attributes come first. */
 function sortedAttributes(properties: Properties): Properties {
   const own = ofLogicalTypes.filter((name) => 'logicalType' in properties && name in properties);
   const names = Object.keys(properties).toSorted();
@@ -53,7 +53,7 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(names.map((name) => [name, sorted(value[name])]));
 }
 
-/** A default of 1 is 1.0 in a field with fractions. */
+/** A default of 1 becomes 1.0 in a floating-point field. */
 function typedDefault(type: AvroSchema, value: unknown): unknown {
   if (type.kind === 'union') return typedDefault(type.branches[0] ?? type, value);
   if ((type.kind === 'float' || type.kind === 'double') && isNumber(value)) {
@@ -72,7 +72,7 @@ function typedDefault(type: AvroSchema, value: unknown): unknown {
   );
 }
 
-/** The shortest number that is the same float. */
+/** The shortest decimal that rounds to the same float. */
 function nearestFloat(value: number): number {
   const float = Math.fround(value);
   const texts = Array.from({ length: 9 }, (_, digits) => Number(float.toPrecision(digits + 1)));

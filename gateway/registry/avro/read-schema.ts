@@ -20,20 +20,20 @@ import {
   shortName,
 } from './schema.ts';
 
-/** Schemas with more levels are refused, because code that works on schemas calls itself for each level. */
+/** Deeper schemas are rejected, because schema processing is recursive. */
 const maxLevels = 200;
 
 const namePattern = /^[A-Za-z_][A-Za-z0-9_]*$/;
 const isPrimitive: ReadonlySet<unknown> = new Set(primitives);
-/** What Avro defines, in any type; all else is an attribute. */
+/** The keys that Avro reserves in any type. All others are custom attributes. */
 const typeFields = ['type', 'name', 'namespace', 'doc', 'aliases', 'fields', 'symbols', 'size', 'items', 'values'];
 const fieldFields = ['name', 'type', 'doc', 'default', 'order', 'aliases'];
 
 type Node = Readonly<Record<string, unknown>>;
 
 /**
- * Reads a schema's text. `names` has the types of the schemas that it refers to, and gets its own. Throws InvalidSchema.
- * `isStrict`: also checks namespaces, which older Avro libraries did not.
+ * Parses a schema. `names` supplies the referenced types, and receives the schema's own. `isStrict` also validates
+ * namespaces, which older Avro libraries did not. Throws InvalidSchema.
  */
 export function readAvroSchema(text: string, names: Map<string, AvroNamed>, isStrict = false): AvroSchema {
   const schema = readAvroText(text);
@@ -44,9 +44,9 @@ class SchemaReader {
   private readonly names: Map<string, AvroNamed>;
   private readonly whole: unknown;
   private readonly isStrict: boolean;
-  /** Only few schemas need them. */
+  /** Computed lazily, because few schemas have forward references. */
   private definitions: ReadonlyMap<string, Definition> | undefined;
-  /** Types that were read before their turn, because others use them. */
+  /** Types parsed early because of a forward reference. */
   private readonly readBefore = new Map<unknown, AvroSchema>();
 
   constructor(names: Map<string, AvroNamed>, whole: unknown, isStrict: boolean) {
@@ -179,7 +179,7 @@ class SchemaReader {
   }
 }
 
-/** Stands for the first definition, if it is the same. */
+/** Accepts an identical redefinition, and returns the first definition. */
 function again(known: AvroNamed, schema: AvroNamed): AvroNamed {
   if (!isSameType(known, schema)) throw new InvalidSchema(`cannot define ${schema.name} again`);
   return known;
@@ -209,7 +209,7 @@ function quoted(value: unknown): string {
   return text.length > 200 ? `${text.slice(0, 200)}…` : text;
 }
 
-/** The default of a fraction may be a text, because JSON has no other form of NaN. */
+/** A floating-point default may be a string, because JSON cannot otherwise express NaN. */
 function defaultOf({ kind }: AvroSchema, value: unknown): unknown {
   if (kind !== 'float' && kind !== 'double') return value;
   const number = typeof value === 'string' ? javaNumber(value) : value instanceof WrittenNumber ? Number(value) : null;

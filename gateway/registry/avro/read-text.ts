@@ -1,6 +1,6 @@
 import { readSchemaJson } from '../schema-format.ts';
 
-/** Reads the JSON of a schema, which may have comments: people send files with a licence at their head. */
+/** Parses a schema's JSON, allowing comments, because schema files often have a license header. */
 export function readAvroText(text: string): unknown {
   try {
     return readSchemaJson(text);

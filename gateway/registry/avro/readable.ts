@@ -1,8 +1,8 @@
 import { type AvroSchema, isNamed } from './schema.ts';
 
 /**
- * A decoded value as people write it: decimals as `12.50`, times in ISO 8601, uuids. Other values stay as they are, and
- * so does what a logical type does not allow.
+ * Renders logical types readably: decimals as `12.50`, times in ISO 8601, and UUIDs. Other values, including invalid
+ * ones, are unchanged.
  */
 export function readableAvro(schema: AvroSchema, value: unknown): unknown {
   if (value === null || typeof value !== 'object') return logical(schema, value) ?? value;
@@ -38,7 +38,7 @@ const shownBy: Readonly<Record<string, Show>> = {
   'local-timestamp-micros': (value) => momentText(BigInt(value), 6),
   'local-timestamp-nanos': (value) => momentText(BigInt(value), 9),
 };
-/** Types that each logical type may have. */
+/** The underlying types allowed for a logical type. */
 const kindsOf = (name: string): readonly string[] => {
   if (name === 'decimal') return ['bytes', 'fixed'];
   return name === 'uuid' ? ['fixed'] : ['int', 'long'];
@@ -51,10 +51,10 @@ function logical(schema: AvroSchema, value: unknown): string | undefined {
   return shownBy[name]!(typeof value === 'number' ? BigInt(value) : (value as string | bigint), schema.properties);
 }
 
-/** Longer ones would take long to write in decimal digits. */
+/** Longer decimals would be slow to format. */
 const longestDecimalBytes = 256;
 
-/** `bytes` has a character for each byte of a whole number, highest first. */
+/** `bytes` is a big-endian integer with one character per byte. */
 function decimalText(bytes: string, scale: number): string | undefined {
   if (bytes === '' || bytes.length > longestDecimalBytes || !(scale >= 0 && scale <= 1000)) return undefined;
   const whole = BigInt.asIntN(bytes.length * 8, BigInt(`0x${hexOf(bytes)}`));
@@ -67,7 +67,7 @@ function hexOf(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('hex');
 }
 
-/** `value` counts parts of a second, with so many digits, since 1970. */
+/** `value` is the time since 1970 in units of 10^-digits seconds. */
 function momentText(value: bigint, digits: number): string | undefined {
   const perSecond = 10n ** BigInt(digits);
   const rest = ((value % perSecond) + perSecond) % perSecond;
@@ -82,7 +82,7 @@ function timeOfDay(value: bigint, digits: number): string | undefined {
   return isInDay ? momentText(value, digits)?.slice(11) : undefined;
 }
 
-/** `2026-12-24T03:10:00`; undefined for years that have no such text. */
+/** Formats as `2026-12-24T03:10:00`, or returns undefined if the year is out of range. */
 function secondsText(seconds: bigint): string | undefined {
   const date = new Date(Number(seconds) * 1000);
   return Number.isNaN(date.getTime()) ? undefined : date.toISOString().slice(0, -5);

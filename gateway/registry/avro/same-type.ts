@@ -3,8 +3,8 @@ import { javaValue } from './java-values.ts';
 import { type AvroNamed, type AvroSchema, isNamed } from './schema.ts';
 
 /**
- * Whether a type is defined again as it was, by Avro's rules: documentation and aliases do not count. Types within them
- * are the same objects, because each name stands for one.
+ * Whether two definitions are equal by Avro's rules, which ignore docs and aliases. Nested named types are compared by
+ * identity, since each name has one object.
  */
 export function isSameType(one: AvroNamed, other: AvroNamed): boolean {
   if (!isSameValue(one.properties, other.properties)) return false;

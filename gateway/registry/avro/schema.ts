@@ -6,9 +6,9 @@ export type Primitive = (typeof primitives)[number];
 export type Properties = Readonly<Record<string, unknown>>;
 
 interface Named {
-  /** With its namespace. */
+  /** The fully qualified name. */
   readonly name: string;
-  /** Also with the namespace. */
+  /** Fully qualified. */
   readonly aliases: readonly string[];
   readonly doc: string | undefined;
   readonly properties: Properties;

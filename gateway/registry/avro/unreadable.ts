@@ -9,7 +9,7 @@ import {
   shortName,
 } from './schema.ts';
 
-/** For each type of a reader, the other types that it can also read. */
+/** For each reader type, the writer types that can be promoted to it. */
 const promoted: Readonly<Record<string, readonly string[]>> = {
   long: ['int'],
   float: ['int', 'long'],
@@ -18,7 +18,9 @@ const promoted: Readonly<Record<string, readonly string[]>> = {
   string: ['bytes'],
 };
 
-/** Why a reader with one schema cannot read data of the other, by Avro's rules; empty if it can. Throws TooManySteps. */
+/**
+ * The reasons why the reader schema cannot read the writer's data under Avro's resolution rules. Throws TooManySteps.
+ */
 export function unreadableByAvro(reader: AvroSchema, writer: AvroSchema, steps = new Steps()): Incompatibility[] {
   const reasons: Incompatibility[] = [];
   new Comparison(steps).reads(reader, writer, '/', reasons);
@@ -29,8 +31,7 @@ export function unreadableByAvro(reader: AvroSchema, writer: AvroSchema, steps =
 type Reasons = Incompatibility[] | null;
 
 /**
- * Each pair of records is compared once for its reasons and once for the result, because a record may contain itself
- * and may be used many times.
+ * Records can be recursive and reused, so each pair is compared at most once for the reasons and once for the result.
  */
 class Comparison {
   readonly #responses = new Map<AvroRecord, Map<AvroRecord, boolean>>();

@@ -63,10 +63,10 @@ function attributesOf(properties: Properties): Properties {
   return javaValue(properties) as Properties;
 }
 
-/** These would be read as types of Avro. */
+/** Names that would be mistaken for Avro's built-in types. */
 const ofAvro = /^(?:record|enum|array|map|union|fixed|string|bytes|int|long|float|double|boolean|null)$/;
 
-/** Short where the namespace is the same. */
+/** Uses the short name within the same namespace. */
 function nameWithin(name: string, namespace: string): string {
   const short = shortName(name);
   return namespaceOf(name) === namespace && !ofAvro.test(short) ? short : name;

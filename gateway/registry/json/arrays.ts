@@ -1,7 +1,7 @@
 import { type Comparing, type Reasons, unreadableRest } from './comparing.ts';
 import type { ArrayPart, Shape } from './shape.ts';
 
-/** The reasons why a schema may refuse lists that another one accepted, without the limits on their length. */
+/** The reasons why the reader may reject arrays that the writer accepts, excluding length limits. */
 export function unreadableArray(all: Comparing, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
   return [
     ...each(all, reader, writer, `${path}/items`),
@@ -58,7 +58,7 @@ function addition(all: Comparing, writer: ArrayPart, now: Shape, path: string): 
   return [...reasons, ...all.wrong(errorType, path, 'is new, and the old schema accepts other items there')];
 }
 
-/** Confluent's registry does not compare it, but a reader would refuse old data. */
+/** Confluent's registry ignores `contains`, but a reader would reject old data. */
 function contains(all: Comparing, { contains: now }: ArrayPart, { contains: then }: ArrayPart, path: string): Reasons {
   if (now === undefined) return [];
   if (then !== undefined && all.compare(now, then, path).length === 0) return [];
@@ -69,7 +69,7 @@ function isOpen({ rest: others, unevaluated }: ArrayPart): boolean {
   return others === undefined && unevaluated === undefined;
 }
 
-/** The schema for items after the first ones; undefined if there may be none. */
+/** The schema for items after the prefix, or undefined if none are allowed. */
 function otherItem({ rest: others, unevaluated }: ArrayPart): Shape | undefined {
   const schema = others ?? unevaluated;
   return schema?.kind === 'none' ? undefined : schema;

@@ -1,19 +1,19 @@
 import type { Matches } from './patterns.ts';
 
-/** One comparison of a JSON value with a schema. */
+/** The state of one validation of a JSON value. */
 export class Run {
-  /** The place of the misfit, from the inside out. */
+  /** The path of the violation, innermost first. */
   readonly path: (string | number)[] = [];
-  /** The addresses of the schemas that it is in, from the outside in. Only kept for schemas with dynamic references. */
+  /** The base URIs of the enclosing schemas, outermost first. Tracked only for schemas with dynamic references. */
   readonly scopes: string[] = [];
-  /** Tries a text with a pattern, which may take long. */
+  /** Matches a string against a pattern, which may be slow. */
   readonly isMatch: (pattern: Matches, text: string) => boolean;
 
   constructor(isMatch: (pattern: Matches, text: string) => boolean = (pattern, text) => pattern(text)) {
     this.isMatch = isMatch;
   }
 
-  /** Whether a check accepts a value whose misfit would not be one of the whole value. */
+  /** Runs a check whose failure does not fail the whole value. */
   accepts(check: JsonCheck, value: unknown, seen: Seen | null): boolean {
     const { length } = this.path;
     if (check(value, this, seen) === null) return true;
@@ -21,7 +21,7 @@ export class Run {
     return false;
   }
 
-  /** Checks a part of a value, and notes the place of a misfit. */
+  /** Checks a property or item, and records the path on failure. */
   within(key: string | number, check: JsonCheck, value: unknown): string | null {
     const misfit = check(value, this, null);
     if (misfit !== null) this.path.push(key);
@@ -29,10 +29,10 @@ export class Run {
   }
 }
 
-/** Returns what a value should be, or null if it is that. */
+/** Returns the violated requirement, or null if the value is valid. */
 export type JsonCheck = (value: unknown, run: Run, seen: Seen | null) => string | null;
 
-/** The members and items that some keyword of a schema has checked, for `unevaluatedProperties` and its like. */
+/** The properties and items evaluated so far, for `unevaluatedProperties` and `unevaluatedItems`. */
 export class Seen {
   readonly keys = new Set<string | number>();
 

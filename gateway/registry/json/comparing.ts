@@ -4,7 +4,7 @@ import type { Shape } from './shape.ts';
 
 export type Reasons = Incompatibility[];
 
-/** What the comparisons of objects and lists need of the whole. */
+/** The context that the object and array comparisons need. */
 export interface Comparing {
   /** Why the reader's schema may refuse what the writer's accepts; empty if it cannot. */
   compare(reader: Shape, writer: Shape, path: string): Reasons;
@@ -14,8 +14,8 @@ export interface Comparing {
 }
 
 /**
- * Compares the schemas for what no other keyword covers, where no schema accepts everything. `kind` is the beginning of a
- * change's name.
+ * Compares the schemas for additional or unevaluated values. An absent schema accepts everything. `kind` is the prefix
+ * of the change type.
  */
 export function unreadableRest(
   all: Comparing,

@@ -1,15 +1,15 @@
 import { isObject, type JsonSchema } from './node.ts';
 
-/** What differs between the drafts of JSON Schema. */
+/** The differences between JSON Schema drafts. */
 export interface Draft {
   readonly year: 2013 | 2017 | 2018 | 2019 | 2020;
-  /** The keyword with a schema's address. */
+  /** The keyword that holds a schema's URI. */
   readonly idName: '$id' | 'id';
-  /** `$ref` replaces the keywords beside it. */
+  /** Whether `$ref` overrides its sibling keywords. */
   readonly isRefAlone: boolean;
 }
 
-/** By `$schema`. Without it, or with an unknown one, a schema is read by draft 7. */
+/** Drafts by `$schema`. A missing or unknown value means draft 7. */
 const drafts: readonly (readonly [address: RegExp, draft: Draft])[] = [
   [/draft-04|json-schema\.org\/schema#?$/, { year: 2013, idName: 'id', isRefAlone: true }],
   [/draft-06/, { year: 2017, idName: '$id', isRefAlone: true }],

@@ -30,7 +30,7 @@ class ParsedJson implements ParsedSchema {
     this.values = values;
   }
 
-  /** Writes the schema with the names of each object sorted. */
+  /** Serializes the schema with sorted keys. */
   normalized(): string {
     return sortedText(this.schema);
   }

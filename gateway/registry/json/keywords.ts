@@ -3,7 +3,7 @@ import { isObject, isSchema, type JsonObject } from './node.ts';
 import { compareNumbers, isNumber, isWhole } from './numbers.ts';
 import { isPattern } from './patterns.ts';
 
-/** What a keyword must be, and how to say it. */
+/** A keyword's validity test, and its description for errors. */
 type Rule = readonly [isRight: (value: unknown) => boolean, what: string];
 
 const types: ReadonlySet<unknown> = new Set(['string', 'number', 'integer', 'boolean', 'null', 'array', 'object']);
@@ -67,7 +67,7 @@ const rules: Readonly<Record<string, Rule>> = {
   $defs: object,
 };
 
-/** In the fourth draft, `exclusiveMaximum` belongs to `maximum`, and later keywords mean nothing. */
+/** In draft 4, `exclusiveMaximum` modifies `maximum`, and newer keywords are ignored. */
 const ofDraft4: Readonly<Record<string, Rule | undefined>> = {
   ...rules,
   exclusiveMaximum: flag,
@@ -78,7 +78,7 @@ const ofDraft4: Readonly<Record<string, Rule | undefined>> = {
 /** Since 2020, the schemas of the first items are in `prefixItems`. */
 const since2020: typeof ofDraft4 = { ...rules, items: schema };
 
-/** The first keyword with a value that it cannot have, and what it must be; undefined if there is none. */
+/** The first keyword with an invalid value and what was expected, or undefined. */
 export function wrongKeyword(node: JsonObject, { year }: Draft): readonly [keyword: string, what: string] | undefined {
   const own = year === 2013 ? ofDraft4 : year === 2020 ? since2020 : rules;
   for (const [keyword, value] of Object.entries(node)) {

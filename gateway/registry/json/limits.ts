@@ -5,7 +5,7 @@ import { compareNumbers, isMultiple, isNumber } from './numbers.ts';
 /** A keyword whose value narrows the accepted values of a type. */
 interface Limit {
   readonly keyword: string;
-  /** The kind of change if the new value refuses what the old one accepted. Values that are no limit accept everything. */
+  /** Returns the change type if the new limit is stricter. An absent or invalid limit accepts everything. */
   readonly change: (now: unknown, then: unknown) => string | undefined;
 }
 
@@ -73,7 +73,7 @@ const limits: Readonly<Record<'string' | 'number' | 'object' | 'array', readonly
   ],
 };
 
-/** The limits of the new schema that refuse values which the old one accepted. */
+/** The limits that the new schema tightens. */
 export function narrowerLimits(type: keyof typeof limits, now: JsonObject, then: JsonObject): NarrowerLimit[] {
   const narrower = limits[type].flatMap(({ keyword, change }) => {
     const [own, before] = [now[keyword], then[keyword]];
@@ -85,7 +85,7 @@ export function narrowerLimits(type: keyof typeof limits, now: JsonObject, then:
   return type === 'number' ? [...narrower, ...newlyExclusive(now, then)] : narrower;
 }
 
-/** In the fourth draft, `exclusiveMaximum: true` takes away the value of `maximum` itself. */
+/** In draft 4, `exclusiveMaximum: true` makes `maximum` exclusive. */
 function newlyExclusive(now: JsonObject, then: JsonObject): NarrowerLimit[] {
   const pairs = [
     ['exclusiveMaximum', 'maximum', 'EXCLUSIVE_MAXIMUM_ADDED'],

@@ -7,7 +7,7 @@ export function isNumber(value: unknown): value is JsonNumber {
   return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
 }
 
-/** In JSON Schema, 1.0 is a whole number. */
+/** In JSON Schema, 1.0 is an integer. */
 export function isWhole(value: JsonNumber): boolean {
   if (typeof value === 'number') return Number.isInteger(value);
   return typeof value === 'bigint' || decimalOf(value).exponent >= 0;
@@ -20,14 +20,14 @@ export function compareNumbers(a: JsonNumber, b: JsonNumber): number {
   if (one.sign !== other.sign || one.sign === 0) return one.sign - other.sign;
   const [size, otherSize] = [one, other].map(({ digits, exponent }) => digits.length + exponent);
   if (size !== otherSize) return one.sign * (size! - otherSize!);
-  // Both have the same places before the point, so the longer one decides how many follow.
+  // Both have the same magnitude, so pad the digits to the same length.
   const places = Math.max(one.digits.length, other.digits.length);
   const [digits, otherDigits] = [one.digits.padEnd(places, '0'), other.digits.padEnd(places, '0')];
   if (digits === otherDigits) return 0;
   return digits < otherDigits ? -one.sign : one.sign;
 }
 
-/** Exact, too: 19.99 is a multiple of 0.01. */
+/** Uses exact decimal arithmetic, so 19.99 is a multiple of 0.01. */
 export function isMultiple(value: JsonNumber, unit: JsonNumber): boolean {
   if (Number.isSafeInteger(value) && Number.isSafeInteger(unit)) return Number(value) % Number(unit) === 0;
   const [whole, part] = [decimalOf(value), decimalOf(unit)];
@@ -40,7 +40,7 @@ export function isMultiple(value: JsonNumber, unit: JsonNumber): boolean {
   return (BigInt(whole.digits) * powerOfTen(places, divisor)) % divisor === 0n;
 }
 
-/** A text that is the same for equal numbers. */
+/** A canonical string for a number. */
 export function numberText(value: JsonNumber): string {
   const nearest = Number(value);
   if (typeof value === 'number' || (Number.isFinite(nearest) && compareNumbers(value, nearest) === 0))
@@ -56,7 +56,7 @@ interface Decimal {
   readonly exponent: number;
 }
 
-/** Longer numbers have no multiples. Jackson, which most Java programs use, does not even read them. */
+/** Longer numbers fail `multipleOf`. Jackson, which most Java programs use, does not even parse them. */
 const maxDigits = 1000;
 /** Exponents beyond this are clamped, which changes no comparison with a number that has fewer digits. */
 const maxExponent = 1e15;
@@ -78,7 +78,7 @@ function decimalOf(value: JsonNumber): Decimal {
   };
 }
 
-/** What 10^exponent leaves when it is divided. */
+/** Computes 10^exponent modulo `divisor`. */
 function powerOfTen(exponent: number, divisor: bigint): bigint {
   let [result, base] = [1n, 10n % divisor];
   for (let rest = BigInt(exponent); rest > 0n; rest >>= 1n) {

@@ -3,7 +3,7 @@ import type { ObjectPart, Shape } from './shape.ts';
 
 type Objects = readonly [reader: ObjectPart, writer: ObjectPart];
 
-/** The reasons why a schema may refuse objects that another one accepted, without the limits on their size. */
+/** The reasons why the reader may reject objects that the writer accepts, excluding size limits. */
 export function unreadableObject(all: Comparing, reader: ObjectPart, writer: ObjectPart, path: string): Reasons {
   const objects = [reader, writer] as const;
   return [
@@ -33,7 +33,7 @@ function properties(all: Comparing, [reader, writer]: Objects, path: string): Re
   ];
 }
 
-/** What was a property's value is now that of any other property. */
+/** A removed property's values must now be valid as additional properties. */
 function removal(all: Comparing, reader: ObjectPart, name: string, then: Shape, path: string): Reasons {
   if (isOpen(reader) || then.kind === 'none') return [];
   const other = otherProperty(all, reader, name);
@@ -52,7 +52,7 @@ function removal(all: Comparing, reader: ObjectPart, name: string, then: Shape, 
   ];
 }
 
-/** What was any other property before may have had any value that the old schema accepted for those. */
+/** An added property may hold any value that the old schema allowed for additional properties. */
 function addition(all: Comparing, [reader, writer]: Objects, name: string, now: Shape, path: string): Reasons {
   const isRequired = reader.required.has(name);
   const isDuty = isRequired && !now.hasDefault;
@@ -72,7 +72,7 @@ function addition(all: Comparing, [reader, writer]: Objects, name: string, now: 
   ];
 }
 
-/** New properties that are required are told above. */
+/** Required properties that are also new are reported by `addition`. */
 function required(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
   const added = [...reader.required].filter((name) => !writer.required.has(name));
   return added.flatMap((name) => {
@@ -98,7 +98,7 @@ function dependencies(all: Comparing, [reader, writer]: Objects, path: string): 
   return [...names, ...schemas];
 }
 
-/** Confluent's registry does not compare them, but a reader would refuse old data. */
+/** Confluent's registry ignores `patternProperties`, but a reader would reject old data. */
 function patterns(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
   const changed = [...reader.patterns].flatMap(([pattern, { schema: now }]) => {
     const then = writer.patterns.get(pattern)?.schema ?? writer.rest;

@@ -1,6 +1,6 @@
 /**
- * Whether each of `few` can have one of `many` for itself. Pairs that `isLikely` are tried first, so that equal lists
- * need no more comparisons than items.
+ * Bipartite matching: whether each of `few` can be paired with a distinct item of `many`. Items with equal keys are
+ * tried first, so equal lists take linear time.
  */
 export function canPair<Few, Many>(
   few: readonly Few[],
@@ -8,7 +8,7 @@ export function canPair<Few, Many>(
   fits: (one: Few, other: Many) => boolean,
   keyOf: (item: Few | Many) => string,
 ): boolean {
-  /** By the place of an item of `many`, the place of its partner. */
+  /** Maps an index in `many` to its partner's index in `few`. */
   const partners = new Map<number, number>();
   const places = new Map(many.map((item, place) => [keyOf(item), place]));
   const single = few.flatMap((item, place) => {
@@ -20,7 +20,7 @@ export function canPair<Few, Many>(
   return single.every((place) => findPartner(place, few, many, fits, partners));
 }
 
-/** Others give up their partners if they can have another one. */
+/** Searches for an augmenting path. */
 function findPartner<Few, Many>(
   place: number,
   few: readonly Few[],
@@ -28,7 +28,7 @@ function findPartner<Few, Many>(
   fits: (one: Few, other: Many) => boolean,
   partners: Map<number, number>,
 ): boolean {
-  /** For each place of `many` that was tried, for which item. */
+  /** Maps each visited index in `many` to the item that reached it. */
   const triedFor = new Map<number, number>();
   const seekers = [place];
   for (const seeker of seekers) {
@@ -46,7 +46,7 @@ function findPartner<Few, Many>(
   return false;
 }
 
-/** Gives the free place to the last seeker, the seeker's place to the one before, and so on. */
+/** Reassigns the partners along the augmenting path that ends at `free`. */
 function moveAlong(free: number, triedFor: ReadonlyMap<number, number>, partners: Map<number, number>): void {
   const placesOf = new Map([...partners].map(([place, owner]) => [owner, place]));
   for (let place: number | undefined = free; place !== undefined; ) {

@@ -2,12 +2,12 @@ import { JavaPattern } from '../../../engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
 import { PatternEffortError } from '../../../engine/base/java-pattern/run.ts';
 
-/** Whether a part of the text matches. */
+/** An unanchored match. */
 export type Matches = (text: string) => boolean;
 
 /**
- * For threads with a time limit, because some expressions take for ever. Other languages accept escapes that JavaScript
- * refuses in its mode for Unicode, and Java has expressions that JavaScript lacks. Throws PatternError.
+ * Only for threads with a time limit, because a match may never finish. Has fallbacks for escapes that JavaScript's
+ * Unicode mode rejects, and for Java-only syntax. Throws PatternError.
  */
 export function quickPattern(pattern: string): Matches {
   const expression = expressionOf(pattern, 'u') ?? expressionOf(pattern, '');
@@ -20,7 +20,7 @@ export function quickPattern(pattern: string): Matches {
   }
 }
 
-/** Null if JavaScript does not know such an expression. */
+/** Returns null if JavaScript cannot compile the pattern. */
 function expressionOf(pattern: string, flags: string): RegExp | null {
   try {
     return new RegExp(pattern, flags);
@@ -30,7 +30,10 @@ function expressionOf(pattern: string, flags: string): RegExp | null {
   }
 }
 
-/** For other threads. A text that takes too many steps does not match, and an unknown expression matches nothing. */
+/**
+ * For threads without a time limit. Exceeding the step limit counts as no match, and an unsupported pattern matches
+ * nothing.
+ */
 export function boundedPattern(pattern: string): Matches {
   try {
     return javaPattern(pattern);

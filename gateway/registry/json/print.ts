@@ -5,8 +5,8 @@ const shortText = 40;
 const known = new WeakMap<object, string>();
 
 /**
- * A text that is the same for equal values in JSON, whatever the order of their names and the form of their numbers. It
- * is short for all but texts, so values within others take no more time than their size.
+ * A fingerprint of a JSON value that ignores key order and number notation. It is short except for strings, so nested
+ * values take linear time.
  */
 export function printOf(value: unknown): string {
   if (isNumber(value)) return numberText(value);

@@ -1,7 +1,7 @@
 import { InvalidSchema, readSchemaJson } from '../schema-format.ts';
 import { isSchema, type JsonSchema } from './node.ts';
 
-/** Schemas with more levels are refused, because code that works on schemas calls itself for each level. */
+/** Deeper schemas are rejected, because schema processing is recursive. */
 const maxLevels = 200;
 
 /** Reads a schema's text. Numbers keep their digits. Throws InvalidSchema. */

@@ -1,13 +1,13 @@
 import { type Draft, draftOf } from './drafts.ts';
 import { isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts';
 
-/** The address of schemas without one, so that names without a host can be resolved. */
+/** The default base URI, for resolving relative references. */
 const nowhere = 'schema://here/';
 
-/** These hold values, in which nothing is a schema. */
+/** Keywords whose values are data, not schemas. */
 const ofValues: ReadonlySet<string> = new Set(['enum', 'const', 'default', 'examples']);
 
-/** These hold schemas by names, which may be those of keywords. */
+/** Keywords that map names to schemas. The names may look like keywords. */
 const ofNames: ReadonlySet<string> = new Set([
   'properties',
   'patternProperties',
@@ -22,7 +22,7 @@ export interface NamedSchema {
   readonly schema: JsonSchema;
 }
 
-/** Finds the schemas that others refer to: by a pointer, an anchor, an address, or the name of a registry's reference. */
+/** Resolves references by JSON pointer, anchor, URI or registry reference name. */
 export class JsonReferences {
   readonly draft: Draft;
   /** Whether there are dynamic references. */
@@ -30,7 +30,7 @@ export class JsonReferences {
   private readonly byAddress = new Map<string, JsonSchema>();
   private readonly byName = new Map<string, string>();
   private readonly bases = new Map<JsonObject, string>();
-  /** Anchors that a schema around this one can replace, by address and name. */
+  /** The dynamic anchors, which an enclosing schema can override, by URI and name. */
   private readonly dynamic = new Map<string, JsonObject>();
 
   constructor(root: JsonSchema, others: readonly NamedSchema[]) {
@@ -56,7 +56,7 @@ export class JsonReferences {
     return this.byAddress.get(`${address}#${fragment}`) ?? this.byAddress.get(`${this.baseOf(file)}#${fragment}`);
   }
 
-  /** The same for a dynamic reference. The outermost scope that has the anchor gives the schema. */
+  /** Resolves a dynamic reference. The outermost scope with the anchor wins. */
   findDynamic(reference: string, from: JsonObject, scopes: readonly string[]): JsonSchema | undefined {
     const initial = this.find(reference, from);
     const [, anchor] = splitOnce(reference);
@@ -69,7 +69,7 @@ export class JsonReferences {
     return (isObject(schema) && this.bases.get(schema)) || nowhere;
   }
 
-  /** Notes the addresses and anchors within a schema. `isNames`: the value holds schemas by their names. */
+  /** Indexes the URIs and anchors in a schema. `isNames` means that the value maps names to schemas. */
   private enter(value: unknown, base: string, isNames: boolean): void {
     if (Array.isArray(value)) for (const each of value) this.enter(each, base, false);
     if (!isObject(value)) {
@@ -81,7 +81,7 @@ export class JsonReferences {
       if (isNames || !ofValues.has(key)) this.enter(each, own, !isNames && ofNames.has(key));
   }
 
-  /** Returns the address to which references within the schema are relative. */
+  /** Returns the schema's base URI. */
   private note(schema: JsonObject, base: string): string {
     const { idName, isRefAlone } = this.draft;
     const given = isRefAlone && typeof schema.$ref === 'string' ? undefined : schema[idName];
@@ -98,7 +98,7 @@ export class JsonReferences {
   }
 }
 
-/** Without its fragment. */
+/** Resolves a URI and drops its fragment. */
 function addressOf(name: string, base: string): string | undefined {
   const url = URL.parse(name, base);
   if (url === null) return undefined;
@@ -126,7 +126,7 @@ function inDefinitions(file: JsonSchema, pointer: string): JsonSchema | undefine
   return pointer.startsWith('/$defs/') ? at(file, pointer.replace('$defs', 'definitions')) : undefined;
 }
 
-/** A name with a percent sign that stands for itself is not an encoded one. */
+/** Tolerates a literal percent sign in a name that is not percent-encoded. */
 function decoded(step: string): string {
   try {
     return decodeURIComponent(step);

@@ -7,18 +7,18 @@ import type { JsonReferences } from './references.ts';
 import { JsonChecks } from './value-checks.ts';
 
 /**
- * What a schema demands, in one part for each type of value, as Confluent's registry compares schemas: `type` and the
- * limits of a text are one part, `enum` is another, and several parts are joined like those of `allOf`.
+ * A schema's constraints, split into parts as Confluent's registry compares them: `type` with the string limits is one
+ * part, `enum` is another, and multiple parts combine like `allOf`.
  */
 export type Shape = Part & {
-  /** A value that lacks this field gets the default, so the field may be required. */
+  /** A field with a default can become required, because missing values get the default. */
   readonly hasDefault: boolean;
-  /** Kafka Connect writes bytes in more than one form, with this mark. */
+  /** Kafka Connect's marker for bytes, which it writes in more than one form. */
   readonly isBytes: boolean;
   readonly source: Source;
 };
 
-/** The schema that a shape was made of, and the checks of values by it. */
+/** A shape's original schema and its validators. */
 export interface Source {
   readonly schema: JsonSchema;
   readonly checks: JsonChecks;
@@ -37,7 +37,7 @@ export type Part =
   | { readonly kind: 'reference'; readonly target: Target }
   /** A schema on another server, which is not fetched. */
   | { readonly kind: 'elsewhere'; readonly address: string }
-  /** A reference to nothing, in a schema that was stored before these were refused. */
+  /** A dangling reference, in a schema stored before those were rejected. */
   | { readonly kind: 'missing' };
 
 export interface ObjectPart {
@@ -45,11 +45,11 @@ export interface ObjectPart {
   readonly limits: JsonObject;
   readonly properties: ReadonlyMap<string, Shape>;
   readonly patterns: ReadonlyMap<string, PatternSchema>;
-  /** For the other properties; undefined if they may be anything. */
+  /** The schema for additional properties; undefined if unrestricted. */
   readonly rest: Shape | undefined;
   readonly unevaluated: Shape | undefined;
   readonly required: ReadonlySet<string>;
-  /** What must be there beside a property, and which schema then holds. */
+  /** The dependent required names and dependent schemas, by property. */
   readonly neededNames: ReadonlyMap<string, ReadonlySet<string>>;
   readonly neededSchemas: ReadonlyMap<string, Shape>;
 }
@@ -62,11 +62,11 @@ export interface PatternSchema {
 export interface ArrayPart {
   readonly kind: 'array';
   readonly limits: JsonObject;
-  /** For the first items, one each. */
+  /** The schemas of the prefix items. */
   readonly first: readonly Shape[];
-  /** For all items, if there is none for the first. */
+  /** The schema for all items, if there is no prefix. */
   readonly each: Shape | undefined;
-  /** For those after the first. */
+  /** The schema for the items after the prefix. */
   readonly rest: Shape | undefined;
   readonly unevaluated: Shape | undefined;
   readonly contains: Shape | undefined;
@@ -80,7 +80,7 @@ export interface CombinedPart {
   readonly isSingle: boolean;
 }
 
-/** Filled after the schema that refers to it, because a schema may contain itself. */
+/** A reference target. Its shape is filled in later, because schemas can be recursive. */
 interface Target {
   readonly reference: string;
   readonly schema: JsonSchema;
@@ -114,7 +114,7 @@ const ofArray = [
   'uniqueItems',
 ];
 
-/** Makes the shape of a schema and of all that it refers to, in time that grows with their size. */
+/** Builds the shape of a schema and its references in linear time. */
 export class ShapeReader {
   private readonly references: JsonReferences;
   private readonly isNew: boolean;
@@ -122,10 +122,10 @@ export class ShapeReader {
   private readonly made = new Map<JsonObject, Shape>();
   private readonly targets = new Map<JsonSchema, Target>();
   private readonly pending: Target[] = [];
-  /** The place of the schema that is being read. */
+  /** The path of the schema being read. */
   private path: (string | number)[] = ['data'];
 
-  /** `isNew`: throws InvalidSchema for what older schemas may contain. */
+  /** With `isNew`, throws InvalidSchema for defects that are tolerated in stored schemas. */
   constructor(references: JsonReferences, isNew: boolean) {
     this.references = references;
     this.isNew = isNew;
@@ -196,14 +196,14 @@ export class ShapeReader {
     if (excluded !== undefined) parts.push({ kind: 'not', excluded });
     parts.push(...this.typed(node));
     if (draft.year > 2017 && conditional.some((keyword) => keyword in node)) {
-      // Not compared, but they may refer to nothing.
+      // Conditions are not compared, but are read to detect dangling references.
       for (const keyword of conditional) this.inner(node, keyword);
       parts.push({ kind: 'condition' });
     }
     return parts;
   }
 
-  /** The parts for the types that the schema names, and for others whose keywords it has. */
+  /** The parts for the declared types, and for types implied by other keywords. */
   private typed(node: JsonObject): Part[] {
     const { type } = node;
     const types = new Set((Array.isArray(type) ? type : type === undefined ? [] : [type]).map(String));
@@ -284,7 +284,7 @@ export class ShapeReader {
     };
   }
 
-  /** Undefined also for a schema that accepts everything, which is no limit. */
+  /** Also returns undefined for a schema that accepts everything. */
   private limiting(node: JsonObject, keyword: string): Shape | undefined {
     const inner = this.inner(node, keyword);
     return inner?.kind === 'any' ? undefined : inner;

@@ -1,7 +1,7 @@
 import { writeJson } from '../../http/json-text.ts';
 import { isObject } from './node.ts';
 
-/** Writes a value with the names of each object sorted. Numbers keep their digits. */
+/** Serializes a value with sorted keys, preserving number notation. */
 export function sortedText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(sortedText).join()}]`;
   if (!isObject(value)) return writeJson(value);

@@ -12,11 +12,11 @@ import type { CombinedPart, Shape } from './shape.ts';
 /** More reasons would not help to correct a schema, and there may be very many. */
 const maxReasons = 20;
 const stepsOfPair = 4;
-/** Those of a listed value that another schema checks. */
+/** The cost of validating one enum value against another schema. */
 const stepsOfValue = 5;
 const stepsOfPattern = 500;
 
-/** With the policy LENIENT, these changes are allowed, too: they are safe if no object has fields that its schema lacks. */
+/** Changes that the LENIENT policy also allows. They are safe if no object has undeclared properties. */
 const lenient: ReadonlySet<string> = new Set([
   'ADDITIONAL_PROPERTIES_NARROWED',
   'ADDITIONAL_PROPERTIES_REMOVED',
@@ -30,8 +30,8 @@ const lenient: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why a new schema may not follow an older one, by the rules of Confluent's registry; empty if it may. docs/features/schema-registry.md
- * names the few changes that are judged otherwise. Throws TooManySteps.
+ * The reasons why a new schema is incompatible with an older one, by the rules of Confluent's registry.
+ * docs/features/schema-registry.md lists the few deviations. Throws TooManySteps.
  */
 export function unreadableByJson(reader: Shape, writer: Shape, steps = new Steps(), isLenient = false): Reasons {
   for (let refuted = new Pairs<Reasons>(); ; ) {
@@ -64,8 +64,8 @@ class Pairs<Value> {
 }
 
 /**
- * A schema may contain itself. While a pair is being compared it counts as compatible, so a further comparison is needed
- * if it is not: that one knows the pairs which this one refuted.
+ * Schemas can be recursive, so a pair is assumed compatible while it is being compared. If that proves wrong, the
+ * comparison is rerun with the refuted pairs.
  */
 class Comparison implements Comparing {
   hasAssumed = false;
@@ -123,7 +123,7 @@ class Comparison implements Comparing {
     return isListing ? [] : reasons;
   }
 
-  /** One alternative is enough for what the old schema accepted, as is one of its conditions for the new schema. */
+  /** It suffices if one new alternative accepts the old schema, or the new schema accepts one old `allOf` member. */
   private isInBranch(reader: Shape, writer: Shape, path: string): boolean {
     if (reader.kind === 'combined' && writer.kind !== 'combined') {
       const isChoice = reader.by !== 'all' || reader.isSingle;
@@ -134,7 +134,7 @@ class Comparison implements Comparing {
     return isEach && writer.members.some((member) => this.compare(reader, member, path).length === 0);
   }
 
-  /** Listed values may be followed by any schema that accepts them all. */
+  /** An enum can be replaced by any schema that accepts all its values. */
   private takesListed({ source }: Shape, writer: Shape): boolean {
     const values = listedBy(writer);
     if (values === undefined) return false;
@@ -143,7 +143,7 @@ class Comparison implements Comparing {
       const check = source.checks.of(source.schema);
       return values.every((value) => check(value, this.run(), null) === null);
     } catch (error) {
-      // It refers to a schema that the registry does not have.
+      // The schema references one that is not in the registry.
       if (error instanceof InvalidSchema) return false;
       throw error;
     }
@@ -192,7 +192,7 @@ class Comparison implements Comparing {
     );
   }
 
-  /** Each alternative of the old schema needs one of its own in the new one; for `allOf` it is the other way round. */
+  /** Each old alternative needs a distinct match in the new schema. For `allOf`, the direction is reversed. */
   private combined(reader: CombinedPart, writer: CombinedPart, path: string): Reasons {
     const [now, then] = [reader.members, writer.members];
     const isComparable =
@@ -217,19 +217,19 @@ class Comparison implements Comparing {
 
 type Limited = Extract<Shape, { limits: object }>;
 
-/** Of a schema and the part that it has there. */
+/** Identifies a shape by its kind and source schema. */
 function keyOf({ kind, source }: Shape): string {
   return `${kind} ${printOf(source.schema)}`;
 }
 
-/** All values that a schema accepts, and perhaps more, if it lists them. */
+/** A superset of the accepted values, if the schema enumerates them. */
 function listedBy(shape: Shape): readonly unknown[] | undefined {
   if (shape.kind === 'listed') return shape.values;
   if (shape.kind !== 'combined' || shape.by !== 'all') return undefined;
   return shape.members.map(listedBy).find((values) => values !== undefined);
 }
 
-/** Follows references to the end. One that leads back to itself says nothing. */
+/** Follows a chain of references. A cycle imposes no constraint. */
 function referred(shape: Shape): Shape {
   const seen = new Set<Shape>();
   let end = shape;

@@ -10,8 +10,8 @@ import { limitChecks } from './value-limits.ts';
 const accepted: JsonCheck = () => null;
 
 /**
- * Makes checks of JSON Schemas. They take memory in proportion to the schema, however wide it is, and no code is
- * generated from it. Keywords of all drafts are known, and a schema uses those of its own.
+ * Builds JSON Schema validators without generating code, in memory linear in the schema's size. All drafts are
+ * supported, and each schema uses its own draft's keywords.
  */
 export class JsonChecks {
   private readonly references: JsonReferences;
@@ -54,7 +54,7 @@ export class JsonChecks {
     return rest.length === 0 ? all : this.withRest(all, schema, rest);
   }
 
-  /** The schema may contain itself, so its check is made with its first use. */
+  /** Schemas can be recursive, so the target's check is built on first use. */
   private referred(reference: string, from: JsonObject, isDynamic: boolean): JsonCheck {
     const { references } = this;
     const target = references.find(reference, from);
@@ -69,7 +69,7 @@ export class JsonChecks {
     return (value, run, seen) => (check ??= this.scoped(target, this.of(target)))(value, run, seen);
   }
 
-  /** Notes the schema's address while it is used, if there are references that depend on that. */
+  /** Tracks the dynamic scope, if there are dynamic references. */
   private scoped(schema: JsonSchema, check: JsonCheck): JsonCheck {
     if (!this.references.isDynamic) return check;
     const base = this.references.baseOf(schema);
@@ -173,7 +173,7 @@ export class JsonChecks {
     });
   }
 
-  /** The keywords that have schemas for the value itself. */
+  /** The in-place applicators, such as `allOf` and `not`. */
   private combined(schema: JsonObject): JsonCheck[] {
     const { allOf, anyOf, oneOf, not } = schema;
     const checks: JsonCheck[] = [];
@@ -190,7 +190,7 @@ export class JsonChecks {
           const own = seen && new Seen();
           if (!run.accepts(branch, value, own)) continue;
           if (own !== null) seen!.add(own);
-          // All branches count for what they have seen.
+          // When evaluated keys are tracked, all branches must run.
           if (++count > 1 || (!isOne && seen === null)) break;
         }
         if (count === 0) return `must match ${isOne ? 'one' : 'any'} of ${each.length} schemas`;
@@ -215,7 +215,7 @@ export class JsonChecks {
     };
   }
 
-  /** Checks what no other keyword of the schema has checked. */
+  /** Adds the `unevaluatedProperties` and `unevaluatedItems` checks. */
   private withRest(all: JsonCheck, schema: JsonObject, keywords: readonly string[]): JsonCheck {
     const rests = keywords.map((each) => [each === 'unevaluatedItems', this.of(schema[each])] as const);
     return (value, run, outer) => {

@@ -2,7 +2,7 @@ import type { JsonCheck } from './check-run.ts';
 import { isObject, type JsonObject } from './node.ts';
 import { compareNumbers, isMultiple, isNumber, type JsonNumber } from './numbers.ts';
 
-/** A keyword with a number. Returns whether a value of its type keeps to it. */
+/** Tests a value or size against a numeric keyword. */
 type Limit = (size: JsonNumber, limit: JsonNumber) => boolean;
 
 const atMost: Limit = (size, limit) => compareNumbers(size, limit) <= 0;
@@ -35,7 +35,7 @@ export function limitChecks(schema: JsonObject): JsonCheck[] {
   });
 }
 
-/** In the fourth draft, `exclusiveMaximum` is true or false, and belongs to `maximum`. */
+/** In draft 4, `exclusiveMaximum` is a boolean that modifies `maximum`. */
 function limitIn(schema: JsonObject, keyword: string): JsonNumber | undefined {
   const limit = schema[keyword];
   if (isNumber(limit)) return limit;
@@ -51,7 +51,7 @@ function sizeOf(value: unknown, type: 'number' | 'text' | 'list' | 'object'): Js
   return isObject(value) ? Object.keys(value).length : undefined;
 }
 
-/** A character beyond 16 bits takes two places in a text. */
+/** Counts code points, so a surrogate pair is one character. */
 function characters(text: string): number {
   let count = text.length;
   for (let index = 0; index < text.length - 1; index++) {

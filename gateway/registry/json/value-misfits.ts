@@ -8,10 +8,10 @@ import { readJsonFile } from './read-file.ts';
 import { JsonReferences } from './references.ts';
 import { JsonChecks } from './value-checks.ts';
 
-/** Returns why a value does not fit; null if it fits. */
+/** Returns the violation, or null if the value is valid. */
 export type ValueCheck = (value: unknown) => string | null;
 
-/** Formats are annotations, as for most clients. A check may take any time. Throws InvalidSchema. */
+/** As in most clients, `format` is only an annotation. A check is not bounded in time. Throws InvalidSchema. */
 export function valueCheck(schema: string, dependencies: readonly Dependency[]): ValueCheck {
   const root = readJsonFile(schema);
   const others = dependencies.map(({ name, schema: text }) => ({ name, schema: readJsonFile(text) }));
@@ -46,7 +46,7 @@ export class TimedValueCheck {
     this.isPlain = !/"pattern|"\$\w*ref"|\\u/i.test(schema);
   }
 
-  /** Throws HttpError unless the value fits. `length` is that of its JSON text. */
+  /** Throws HttpError unless the value is valid. `length` is the length of its JSON text. */
   needFit(value: unknown, length: number): void {
     const work = (): string | null => {
       this.check ??= valueCheck(this.schema, this.dependencies);
@@ -59,7 +59,7 @@ export class TimedValueCheck {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
         throw errorOf(`it takes more than ${maxCheckMs} ms`);
-      // A schema that contains itself without end overflows the stack.
+      // An infinitely recursive schema overflows the stack.
       const isOfSchema = error instanceof InvalidSchema || error instanceof PatternError || error instanceof RangeError;
       throw isOfSchema ? errorOf(error.message) : error;
     }

@@ -14,12 +14,12 @@ import { groupsOf, nameIn } from './name-table.ts';
 import { isScalar, type Scalar } from './scalars.ts';
 
 const noKeys: ReadonlySet<string> = new Set(['bytes', 'double', 'float'] satisfies Scalar[]);
-/** Numbers that Protobuf keeps for itself. */
+/** The field numbers reserved by Protobuf. */
 const protobufsOwn = { first: 19_000, last: 19_999 };
 
 /**
- * Throws InvalidSchema if a type is missing, or for a new schema also if no program could read its messages. Confluent's
- * registry accepts much that compilers refuse, and so does this one.
+ * Throws InvalidSchema for a missing type, or for a new schema whose messages would be undecodable. Like Confluent's
+ * registry, it accepts much that compilers reject.
  */
 export function check(definitions: Definitions, isNew: boolean): void {
   const { file } = definitions;

@@ -49,7 +49,7 @@ const labels: Readonly<Record<Label, Labels>> = {
   repeated: Labels.REPEATED,
 };
 
-/** Makes what a compiler makes of a file. `name` is its name in imports. */
+/** Compiles a file to its descriptor. `name` is its import path. */
 export function compile(file: ProtoFile, name: string, definitions: Definitions): FileDescriptorProto {
   return new Compiler(file, name, definitions).file();
 }
@@ -72,7 +72,7 @@ class Compiler {
 
   file(): FileDescriptorProto {
     const { source } = this;
-    // A file that nobody has cannot be imported. Only options could come from it.
+    // Drop imports of unknown files, which could only have supplied options.
     const imports = source.imports.filter((each) => this.definitions.fileCalled(each.name) !== undefined);
     for (const each of imports) this.import(each.name);
     const positions = (wanted: string): number[] =>
@@ -108,7 +108,7 @@ class Compiler {
     }
   }
 
-  /** Confluent's registry takes types of files that were not imported. A compiled file has to import them. */
+  /** Confluent's registry allows types from files that were not imported, but a descriptor must import them. */
   private type(name: string, scope: string): Definition {
     const found = this.definitions.type(name, scope);
     if (found.file !== '' && found.file !== this.name && !this.visible.has(found.file)) this.import(found.file);
@@ -156,7 +156,7 @@ class Compiler {
     };
   }
 
-  /** A field. For a map, this also adds the message that contains a key and a value. */
+  /** Compiles a field. For a map, also adds its entry message. */
   private member(field: Field, scope: string, nested: CompiledMessage[]): CompiledField {
     if (field.keyType === null) return this.field(field, scope);
     const entry = newMessage(entryName(field.name));
@@ -234,7 +234,7 @@ class Compiler {
   }
 }
 
-/** A field that is marked optional gets a oneof of its own in proto3. These come after all others. */
+/** A proto3 optional field gets a synthetic oneof. These follow all declared oneofs. */
 function ownOneofs({ oneofs }: Message, compiled: CompiledField[]): { name: string }[] {
   const added: { name: string }[] = [];
   const taken = new Set([...oneofs, ...compiled].map(({ name }) => name!));
@@ -257,7 +257,7 @@ function reservedOf(reserved: readonly (readonly Reserved[])[], beyond: number) 
   };
 }
 
-/** Ranges of fields end after their last number, those of enums with it. */
+/** Field ranges have an exclusive end, and enum ranges an inclusive one. */
 function rangeOf(range: Exclude<Reserved, string>, beyond: number): { start: number; end: number } {
   const { first, last } = typeof range === 'number' ? { first: range, last: range } : range;
   return { start: first, end: last + beyond };

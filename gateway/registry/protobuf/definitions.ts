@@ -3,13 +3,10 @@ import { knownFiles } from './known-files.ts';
 import type { ProtoFile } from './model.ts';
 import { type DefinedExtension, type Definition, NameTable, resolved } from './name-table.ts';
 
-/**
- * What a file defines, with everything that it can refer to: the files that it imports, and those that clients take as
- * known.
- */
+/** A file's definitions, plus those visible from its imports and the well-known files. */
 export class Definitions {
   readonly file: ProtoFile;
-  /** By the names in imports. Each comes after those that it refers to itself. */
+  /** By import path, in dependency order. */
   readonly references: ReadonlyMap<string, ProtoFile>;
   private readonly own = new NameTable();
 
@@ -20,12 +17,12 @@ export class Definitions {
     this.own.add(file, '');
   }
 
-  /** The file with a name in an import; the empty name is that of this file. */
+  /** Looks up a file by import path. The empty path is this file. */
   fileCalled(name: string): ProtoFile | undefined {
     return name === '' ? this.file : (this.references.get(name) ?? knownFiles().files.get(name));
   }
 
-  /** The type that a name means within `scope`, which is the full name of a message or package. */
+  /** Resolves a type name within `scope`, the full name of a message or package. */
   find(name: string, scope: string): Definition | undefined {
     return resolved(name, scope, (full) => this.own.types.get(full) ?? knownFiles().names.types.get(full));
   }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { compile } from './compile.ts';
 import { isInMemory } from './memory-disk.ts';
 
-/** Starts it where logs are kept in memory; returns how to end it. */
+/** Starts the ballast process if the logs are kept in memory. Returns a function that stops it. */
 export async function holdMemory(logRoot: string, gb: number): Promise<() => void> {
   if (gb <= 0 || !isInMemory(logRoot)) return () => {};
   const ballast: ChildProcess = spawn(compile('load/ballast.c'), [String(gb * 2 ** 30)], {

@@ -1,4 +1,4 @@
-/** The brokers of a run, started on directories of their own. */
+/** Starts the brokers of a run, each in its own directory. */
 
 import type { Options } from './options.ts';
 import { formatApache, startApache } from './peer/apache.ts';
@@ -14,7 +14,7 @@ export interface Broker {
   readonly files: NodeFiles;
 }
 
-/** Ours and the peer, as asked for, side by side; only one of them has work at a time. */
+/** Starts Millrace, the peer or both, as the options specify. Only one of them is under load at a time. */
 export async function startBrokers(options: Options, extra: Readonly<Record<string, string>> = {}): Promise<Broker[]> {
   const brokers: Broker[] = [];
   try {
@@ -44,7 +44,7 @@ export async function overRounds(
   };
 }
 
-/** What a broker is started in beside the usual. */
+/** Optional overrides for a broker's environment. */
 export interface Surroundings {
   readonly logDirectories?: number;
   /** The root of another checkout of Millrace, which is started instead of this one. */
@@ -67,7 +67,7 @@ export async function startBroker(
   return { target: await startApache(files, env?.(files)), files };
 }
 
-/** Stops them; returns what ours counted, if it says so. */
+/** Stops the brokers and returns Millrace's counters, if it logged them. */
 export async function stopBrokers(brokers: readonly Broker[]): Promise<Counters | null> {
   let counters: Counters | null = null;
   for (const { target } of brokers) {

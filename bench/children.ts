@@ -1,8 +1,8 @@
-/** Processes that the harness starts end with it, and what they kept in memory goes with them. */
+/** Kills the harness's child processes when it exits, and removes their in-memory directories. */
 import type { ChildProcess } from 'node:child_process';
 import { rmSync } from 'node:fs';
 
-/** Running processes, and the directory of each that is removed where the harness ends before it. */
+/** Maps each running process to the directory to remove if the harness exits first. */
 const running = new Map<ChildProcess, string | null>();
 
 export function endWithUs(child: ChildProcess, directory: string | null = null): void {
@@ -17,12 +17,12 @@ export function endWithUs(child: ChildProcess, directory: string | null = null):
 function endAll(): void {
   for (const child of running.keys()) child.kill('SIGKILL');
   for (const directory of running.values()) {
-    // The process may take a moment to die and to stop making files.
+    // The process may still create files for a moment before it dies.
     if (directory !== null) rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
   }
 }
 
-/** Ctrl-C and SIGTERM end the process by way of its exit listeners. */
+/** Ensures that the exit listeners run on Ctrl-C and SIGTERM. */
 export function exitOnSignals(): void {
   process.once('SIGINT', () => process.exit(130));
   process.once('SIGTERM', () => process.exit(143));

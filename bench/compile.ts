@@ -1,4 +1,4 @@
-/** Compiles the C programs of the harness with the machine's cc, once for each state of their source. */
+/** Compiles the harness's C programs with the system's cc, once per version of their source. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
@@ -6,12 +6,12 @@ import { dirname, join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..');
 
-/** The program's path. */
+/** Returns the path of the executable. */
 export function compile(source: string): string {
   return compiled(source, '', []);
 }
 
-/** The path of a library that is loaded into other programs. */
+/** Returns the path of a shared library for loading into other programs. */
 export function compileLibrary(source: string): string {
   return compiled(source, '.so', ['-shared', '-fPIC', '-ldl']);
 }
@@ -32,7 +32,7 @@ function compiled(source: string, suffix: string, flags: readonly string[]): str
   return program;
 }
 
-/** Of a source and the headers beside it that it includes. */
+/** Hashes a source file and the local headers that it includes. */
 function digestOf(path: string): string {
   const source = readFileSync(path, 'utf8');
   const headers = [...source.matchAll(/^#include "(.+)"$/gm)].map(([, name]) =>

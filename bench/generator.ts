@@ -1,4 +1,4 @@
-/** Rounds of the generator of `millrace bench`, on brokers that the suite has started. */
+/** Runs the load generator of `millrace bench` against brokers that the suite has started. */
 import { connectTarget } from '../cli/millrace/bench/cluster/target.ts';
 import { Generator } from '../cli/millrace/bench/load/generator.ts';
 import { defaultWorkload, type Workload } from '../cli/millrace/bench/load/workload.ts';
@@ -8,7 +8,7 @@ import type { Options } from './options.ts';
 
 export type RoundTimes = Pick<Options, 'seconds' | 'warmUpSeconds'> & Partial<Pick<Options, 'maxGb' | 'threads'>>;
 
-/** Its threads serve all rounds, so that their code stays compiled. */
+/** All rounds reuse the generator's threads, so that their code stays compiled. */
 let generator: Generator | undefined;
 
 /** Topics have as many replicas as there are ports, unless the workload says otherwise. Throws if records are lost. */

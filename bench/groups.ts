@@ -1,4 +1,4 @@
-/** What groups cost: offsets committed a second, and how long many members take until their group is stable. */
+/** Group benchmarks: offset commits per second, and the time until a large group is stable. */
 
 import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
 import { overRounds } from './brokers.ts';
@@ -14,7 +14,7 @@ import type { Target } from './target.ts';
 
 const connections = 4;
 const inFlight = 5;
-/** Over the partitions of the offsets topic, and so over the threads. */
+/** Enough groups to spread the load across the partitions of the offsets topic, and thus across threads. */
 const groups = Array.from({ length: 32 }, (_, index) => `bench-${index}`);
 
 /** Groups that are not measured. There are enough of them for every partition of the offsets topic. */
@@ -55,7 +55,7 @@ export function runCommits(options: Options, progress: Progress): Promise<Measur
 
 export function runGroup(workload: keyof typeof groupLoads, options: Options, progress: Progress): Promise<Measured> {
   const load = groupLoads[workload];
-  // With the usual delay both wait three seconds for more members: it is what happens besides that is measured.
+  // By default, both brokers wait three seconds for more members, which would hide the cost being measured.
   const properties = { 'group.initial.rebalance.delay.ms': '0' };
   const members = options.members ?? load.members;
   const round = async (target: Target, number: number): Promise<Figures> => {
@@ -70,7 +70,8 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
       : await balancedAfterMs(port, topic, names, members);
     const cpuMs = (cpuSeconds(pid) - before) * 1000;
     await deleteTopic(port, topic);
-    // Steadiness goes by the first figure, and under the consumer protocol the time is that of the heartbeats' intervals.
+    // The first figure decides when the warm-up is steady. With the consumer protocol, the elapsed time only reflects
+    // the heartbeat interval, so CPU time comes first.
     const [time, cpu] = [{ 'stable after ms': stableMs }, { 'broker CPU ms': cpuMs }];
     return isClassic ? { ...time, ...cpu } : { ...cpu, ...time };
   };

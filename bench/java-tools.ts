@@ -1,4 +1,6 @@
-/** Apache Kafka's own ProducerPerformance and ConsumerPerformance, as their scripts start them: eyes that are not ours. */
+/**
+ * Runs Apache Kafka's ProducerPerformance and ConsumerPerformance as their scripts do, for an independent measurement.
+ */
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +21,7 @@ const quickJoin = { 'group.initial.rebalance.delay.ms': '0' };
 
 const recordBytes = 100;
 const warmUpRecords = 200_000;
-/** A round has so many records for each second that it is meant to take: about what the tools move on two cores. */
+/** Records per second of intended round duration: roughly the tools' throughput on two cores. */
 const producedASecond = 300_000;
 const consumedASecond = 1_000_000;
 
@@ -29,7 +31,7 @@ export function runJavaTool(
   progress: Progress,
 ): Promise<Measured> {
   const measure = workload === 'java-produce' ? produceRound : fetchRound;
-  // These rounds are long, so one that is not counted is enough.
+  // These rounds are long, so one warm-up round is enough.
   const times = { ...options, firstRounds: Math.min(1, options.firstRounds) };
   return overRounds({ recordBytes }, quickJoin, times, progress, async (target, number) => {
     const topic = await createTopic(target.port, `java${number}`, options.partitions);
@@ -77,7 +79,7 @@ async function javaTool(name: string, args: readonly string[]): Promise<string> 
   }
 }
 
-/** The last line of totals: after the warm-up where there is one. */
+/** Parses the last summary line, which excludes the warm-up if there was one. */
 export function readProducerPerformance(said: string): Figures {
   const pattern =
     /^([\d.]+) (?:\S+ )*?records sent, ([\d.]+) records\/sec \(([\d.]+) MB\/sec\), ([\d.]+) ms avg latency, ([\d.]+) ms max latency, (\d+) ms 50th, (\d+) ms 95th, (\d+) ms 99th, (\d+) ms 99\.9th\.$/gm;
@@ -94,7 +96,7 @@ export function readProducerPerformance(said: string): Figures {
   };
 }
 
-/** A line of names and a line of values. */
+/** Parses a header line and a line of values. */
 export function readConsumerPerformance(said: string): Figures {
   const lines = said.split('\n').map((line) => line.split(',').map((word) => word.trim()));
   const at = lines.findIndex((words) => words.includes('MB.sec'));

@@ -1,4 +1,6 @@
-/** Produce and fetch: rounds of one load, over a fresh topic and fresh connections each, the brokers in turn. */
+/**
+ * Runs the rounds of a produce or fetch load, alternating between brokers. Each round has a new topic and connections.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Broker } from './brokers.ts';
@@ -17,9 +19,9 @@ import { startSink } from './sink/sink.ts';
 import type { Target } from './target.ts';
 
 const fetchedPartitionBytes = 1024 * 1024;
-/** With more partitions than this, the brokers would keep more than fits into the machine's memory. */
+/** With more partitions than this, the retained data would not fit in memory. */
 const maxWithUsedPages = 100;
-/** The topic is filled with so many full responses, spread over its partitions. */
+/** The topic is filled with enough data for this many full responses, spread across its partitions. */
 const filledResponses = 288;
 
 export async function loadRounds(
@@ -47,7 +49,7 @@ export async function loadRounds(
   return { ...measured, rounds, withStoringSink };
 }
 
-/** Where the load goes, by the name that it has in the results. */
+/** A target of the load, named as in the results. */
 interface Place extends Measurable {
   readonly run: (round: number) => Promise<Round>;
 }
@@ -90,7 +92,7 @@ function framesOf(load: Load, batch: Batch, topic: Topic): Promise<FrameSet> {
 }
 
 function run(target: Target, frames: FrameSet, load: Load, options: Options): Promise<Round> {
-  // A load that needs no more memory is limited by time alone; a load at a fixed rate ends by itself.
+  // A load with bounded memory usage is limited only by time. A fixed-rate load ends by itself.
   const isKept = options.freshPages || options.isOnDisk || load.partitions > maxWithUsedPages;
   const isEndless = load.isFetch || !isKept || load.rate > 0 || !Number.isFinite(options.maxGb);
   return runClient(target, frames, {
@@ -126,13 +128,13 @@ function figures(round: Round, load: Load, batch: Batch): Figures {
     ...requests,
     'broker CPU s/GB': round.brokerCpuSeconds / (allBytes / 1e9),
     'client CPU s/GB': round.clientCpuSeconds / (allBytes / 1e9),
-    // Without responses there is nothing to wait for.
+    // With acks=0 there are no responses, and therefore no latencies.
     ...(load.acks === 0 && !load.isFetch ? {} : { 'p50 us': p50, 'p99 us': p99 }),
   };
   return load.isFetch ? common : { ...common, 'records/s': (round.requests * batch.records) / round.seconds };
 }
 
-/** Waits until the topic's files are gone, so that memory for the next round is free; for so long at most. */
+/** Waits, with a timeout, until the topic's files are deleted and their memory is free for the next round. */
 export async function untilGone(data: string, topic: string): Promise<void> {
   for (let i = 0; i < 200; i++) {
     if (!readdirSync(data).some((name) => name.startsWith(`${topic}-`))) return;

@@ -1,7 +1,7 @@
 /**
- * A file system in memory for the logs of a run, with large pages: written in units of up to a megabyte, as the page
- * cache of today's file systems on disks is. With pages of 4 KB, which /dev/shm has, a third of the time of whoever
- * writes a log is the kernel's, which hands out pages one by one.
+ * An in-memory file system with huge pages for a run's logs. It is written in units of up to a megabyte, like the page
+ * cache of modern disk file systems. With the 4 KB pages of /dev/shm, a log writer spends a third of its time in the
+ * kernel's page allocator.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
@@ -24,14 +24,14 @@ export function refuseMemory(disk: string): void {
   if (isInMemory(disk)) throw new Error(`${disk} is in memory: name a directory on a disk with --disk`);
 }
 
-/** The places that `--on` leaves. */
+/** Returns the kinds of storage that `--on` selects. */
 export function placesOf(on: string | undefined): readonly ('memory' | 'disk')[] {
   if (on === undefined) return ['memory', 'disk'];
   if (on === 'memory' || on === 'disk') return [on];
   throw new Error(`--on is memory or disk, not ${on}`);
 }
 
-/** Runs with the logs on a file system of this kind, unless there is a wish or it cannot be had. */
+/** Runs with the logs on a memory disk, unless a log root was specified or the disk cannot be mounted. */
 export async function withMemoryDisk(asked: Options, run: (options: Options) => Promise<void>): Promise<void> {
   const disk = asked.logRoot === undefined ? mountMemoryDisk() : null;
   try {
@@ -41,7 +41,7 @@ export async function withMemoryDisk(asked: Options, run: (options: Options) => 
   }
 }
 
-/** Null where this process may not mount one. */
+/** Returns null if this process cannot mount file systems. */
 function mountMemoryDisk(): MemoryDisk | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return null;
   const path = mkdtempSync(join(tmpdir(), 'millrace-bench-logs-'));
@@ -55,7 +55,7 @@ function mountMemoryDisk(): MemoryDisk | null {
   const remove = (): void => {
     if (!isThere) return;
     isThere = false;
-    // Lazily: a process that is being ended may have files open.
+    // Unmount lazily, because a process that is exiting may still have files open.
     spawnSync('umount', ['--lazy', path]);
     rmSync(path, { recursive: true, force: true });
   };

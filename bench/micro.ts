@@ -1,4 +1,4 @@
-/** The micro-benchmarks as a workload: each round is a process of its own, since code is compiled again in each. */
+/** Runs the micro-benchmarks as a workload. Each round gets its own process, so that the code is compiled afresh. */
 
 import { join } from 'node:path';
 import { runProgram } from './load/run-program.ts';
@@ -8,10 +8,10 @@ import type { Figures, Measured } from './report.ts';
 import { ownRounds } from './rounds.ts';
 
 const program = join(import.meta.dirname, 'micro/main.ts');
-/** A benchmark is repeated for this part of a round's seconds. */
+/** The fraction of a round's duration for which each benchmark runs. */
 const share = 1 / 40;
 
-/** The peer has none. */
+/** Micro-benchmarks only apply to Millrace. */
 export async function runMicro(options: Options, progress: Progress): Promise<Measured | null> {
   if (!options.ours) return null;
   const args = [program, '--json', '--ms', String(options.seconds * 1000 * share)];

@@ -1,4 +1,4 @@
-/** What `npm run bench -- …` takes. */
+/** The options of `npm run bench -- …`. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { axes, type Point, parsePoint } from './matrix/points.ts';
 
@@ -46,57 +46,57 @@ export const longWorkloads: readonly WorkloadName[] = [
   'share-1000-waiting',
 ];
 
-/** Of every load, where nothing else is said. `rate`: messages a second of the latency workload. */
+/** The defaults for every load. `rate` is the latency workload's messages per second. */
 export const usual = { threads: 4, gather: 1, partitions: 6, acks: -1, rate: 2000 } as const;
 
-/** A Java virtual machine has compiled most of what is hot by then. */
+/** The JVM has compiled most of its hot code by then. */
 export const usualWarmSeconds = 60;
 
 export interface Options {
-  /** Empty where the whole suite is asked for, as are `points`. */
+  /** Both this and `points` are empty when the whole suite is requested. */
   readonly workloads: readonly WorkloadName[];
-  /** Of the load matrix. */
+  /** Points of the load matrix. */
   readonly points: readonly Point[];
   readonly full: boolean;
-  /** Only what has this in its name. */
+  /** Runs only the workloads whose name contains this string. */
   readonly only: string;
   readonly list: boolean;
   readonly json: boolean;
-  /** For the points of the matrix. */
+  /** The timing options for points of the matrix. */
   readonly pointTimes: Pick<Options, 'rounds' | 'firstRounds' | 'seconds' | 'warmUpSeconds'>;
   readonly rounds: number;
-  /** Before them, not counted: a Java virtual machine and V8 alike compile what they have seen to be hot. */
+  /** Unmeasured initial rounds, which let the JVM and V8 compile their hot code. */
   readonly firstRounds: number;
-  /** Each broker has so many seconds of the load before them, and more until its rounds agree; 0: only `firstRounds`. */
+  /** Each broker's minimum warm-up, which continues until its rounds agree. With 0, only `firstRounds` applies. */
   readonly warmSeconds: number;
   readonly ours: boolean;
   readonly peer: boolean;
   readonly sink: boolean;
-  /** The sink writes what is produced to files, unchecked: the limit of storing. */
+  /** The sink writes produced data to files without validating it, which gives an upper bound for storage. */
   readonly sinkStores: boolean;
-  /** Both kinds of sink stand beside the same rounds of the brokers. */
+  /** Compares both kinds of sink with the same broker rounds. */
   readonly bothSinks: boolean;
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly maxGb: number;
-  /** Topics for producers keep all their records, in pages that nothing has used before: see pages.ts. */
+  /** Produce topics retain all their records, so they always write to previously unused pages. See pages.ts. */
   readonly freshPages: boolean;
-  /** Memory that is kept from going back to the host of a virtual machine between rounds. */
+  /** The amount of memory to hold, so that a virtual machine's host does not reclaim it between rounds. */
   readonly ballastGb: number;
   readonly connections: number | null;
   readonly inFlight: number | null;
   /** The number of members in each group. */
   readonly members: number | null;
   readonly threads: number;
-  /** Requests a system call of the client. */
+  /** Requests per system call in the client. */
   readonly gather: number;
   readonly partitions: number;
   readonly acks: number;
   readonly rate: number;
   readonly logRoot: string | undefined;
-  /** `logRoot` is on a disk, and the results have that in their names. */
+  /** Whether `logRoot` is on a disk, which becomes part of the result names. */
   readonly isOnDisk: boolean;
-  /** The logs lie on a file system in memory with large pages (memory-disk.ts). */
+  /** Whether the logs are on an in-memory file system with huge pages (memory-disk.ts). */
   readonly largePages: boolean;
   /** Added to both brokers' server.properties. */
   readonly properties: Readonly<Record<string, string>>;
@@ -179,7 +179,7 @@ const flags = {
   results: { type: 'string' },
 } satisfies ParseArgsConfig['options'];
 
-/** null: help was asked for. Throws on options that it does not know. */
+/** Returns null if help was requested. Throws on unknown options. */
 export function readOptions(args: readonly string[], host: string): Options | null {
   const { values } = parseArgs({
     args: [...args],
@@ -231,7 +231,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
   });
 }
 
-/** The options that differ from the usual ones. They become part of a result's name, so that it is kept apart. */
+/** Returns the non-default options. They become part of a result's name, to distinguish it from default runs. */
 export function unusual(options: Options): string[] {
   const { connections, inFlight, members, partitions, acks, threads, gather, sinkStores, freshPages, properties } =
     options;
@@ -263,14 +263,14 @@ export function takeOptions(args: readonly string[], names: readonly string[]) {
   return { values, rest: args.filter((_, index) => !indexes.includes(index)) };
 }
 
-/** Turns some parsed options back into words, to pass them on. */
+/** Converts the named options back into command-line arguments, to pass them on. */
 export function wordsOf<Values extends object>(values: Values, names: readonly (keyof Values & string)[]): string[] {
   return names.flatMap((name) =>
     [values[name] || []].flat().map((value) => (value === true ? `--${name}` : `--${name}=${value}`)),
   );
 }
 
-/** From the words after `--property`. */
+/** Parses the values of `--property`. */
 export function readProperties(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s).slice(0, 2)));
 }

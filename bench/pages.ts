@@ -1,8 +1,8 @@
 /**
- * Where the pages of logs come from. A round that only writes takes page after page that nothing used before, and in a
- * virtual machine whose host takes free memory back, making one ready costs the kernel more than all that a broker
- * does. It is the same for every broker and hides how they differ. So the brokers keep little of what is produced, as
- * a broker does that has run for longer than its retention, and the file system uses its pages again.
+ * Lets logs reuse memory pages. A write-only round keeps touching new pages, and in a virtual machine whose host
+ * reclaims free memory, faulting them in costs more than all of the broker's work. That cost is the same for every
+ * broker and hides their differences. The brokers therefore retain little data, so that the file system reuses pages as
+ * it does once a broker has run for longer than its retention period.
  */
 import type { Options } from './options.ts';
 
@@ -15,7 +15,7 @@ const usedPages = {
   'log.segment.delete.delay.ms': '0',
 };
 
-/** The same options, with such brokers unless the logs are on a disk or fresh pages were asked for. */
+/** Adds a low retention limit to the options, unless the logs are on a disk or fresh pages were requested. */
 export function withUsedPages(options: Options): Options {
   if (options.freshPages || options.isOnDisk) return options;
   return { ...options, properties: { ...usedPages, ...options.properties } };

@@ -1,4 +1,4 @@
-/** `npm run bench:partitions`: `millrace bench partitions` with the flags of the suite, and its line of results. */
+/** `npm run bench:partitions`: runs `millrace bench partitions` with the suite's flags and records the result. */
 
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What a scenario returns, and its line in the log of results. */
+/** The result of a scenario, and its line in the results log. */
 
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -11,35 +11,35 @@ import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { TargetName } from './target.ts';
 
-/** What a round measured, by the figure's name (with its unit). */
+/** A round's measurements, keyed by a name that includes the unit. */
 export type Figures = Readonly<Record<string, number>>;
 
-/** How a broker was warmed before its rounds counted. */
+/** Describes a broker's warm-up before the measured rounds. */
 export interface Warmth {
   readonly seconds: number;
-  /** Its last three rounds agreed. */
+  /** Whether the last three warm-up rounds agreed. */
   readonly isSteady: boolean;
-  /** Its first contact with the load, right after its start. */
+  /** The first round after the broker started. */
   readonly cold: Figures;
 }
 
 export interface Rounds {
   readonly rounds: readonly SideRound[];
-  /** Has no side where brokers were not warmed. */
+  /** Has no entries if the brokers were not warmed up. */
   readonly warmth?: Readonly<Partial<Record<TargetName, Warmth>>>;
-  /** Where both sinks were measured: the same rounds with the sink that stores. They are a result of their own. */
+  /** If both sinks were measured, the same rounds paired with the storing sink. They form a separate result. */
   readonly withStoringSink?: readonly SideRound[];
 }
 
 export interface Measured extends Rounds {
-  /** What else is worth keeping: connections, counters of the broker. */
+  /** Additional data to record, such as connections and broker counters. */
   readonly details: object;
-  /** If the peer is not Apache Kafka. */
+  /** Set if the peer is not Apache Kafka. */
   readonly peerName?: string;
 }
 
 export interface RunResult extends Measured {
-  /** The name of its results: a workload, or a point of the load matrix, with what of it is not as usual. */
+  /** The name of the result: a workload or a point of the load matrix, followed by any non-default options. */
   readonly workload: string;
 }
 
@@ -56,7 +56,7 @@ function summarize(run: RunResult): Summary {
   return summary;
 }
 
-/** The run's line for machines. `suite` is when the whole of it began: all its lines have the same. */
+/** Builds the run's machine-readable line. `suite` is the suite's start time, which all of its lines share. */
 export function lineOf(run: RunResult, options: Options, suite: string): SuiteLine {
   const summary = summarize(run);
   const ratios: Record<string, object> = {};

@@ -5,7 +5,7 @@ import type { Progress } from './progress.ts';
 import type { Figures, Rounds, Warmth } from './report.ts';
 import type { TargetName } from './target.ts';
 
-/** What is measured, by the name that it has in the results. */
+/** A measured target, named as in the results. */
 export interface Measurable {
   readonly name: TargetName;
 }
@@ -15,7 +15,7 @@ type Times = Pick<Options, 'rounds'> & Partial<Pick<Options, 'firstRounds' | 'wa
 /** The first figure of a round decides whether the warm-up is steady. */
 const levelOf = (figures: Figures): number => Object.values(figures)[0];
 
-/** Rounds with negative numbers only warm up. A sink needs none of those. */
+/** Rounds with negative numbers are warm-up rounds, which sinks skip. */
 export async function measuredRounds<T extends Measurable>(
   all: readonly T[],
   { rounds, firstRounds = 0, warmSeconds = 0 }: Times,

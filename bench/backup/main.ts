@@ -1,4 +1,4 @@
-/** `npm run bench:backup`: a backup of 1 GB (`--max-gb`), beside a copy of the same log files as the sink. */
+/** `npm run bench:backup`: backs up 1 GB (`--max-gb`). A plain copy of the same log files serves as the sink. */
 import { runParts } from '../steps.ts';
 import { measureBackup } from './speed.ts';
 

@@ -1,4 +1,6 @@
-/** How fast `millrace backup create` is, from its start to its end, and how fast the store takes the same bytes. */
+/**
+ * Measures the end-to-end throughput of `millrace backup create`, and of writing the same bytes directly to the store.
+ */
 
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -74,7 +76,7 @@ async function fill(bootstrap: string, sizeBytes: number, partitions: number): P
   }
 }
 
-/** The memory is known on Linux only. */
+/** Memory usage is only measured on Linux. */
 async function backUpWith(words: readonly string[], env: NodeJS.ProcessEnv) {
   const startMs = performance.now();
   const child = spawn(process.execPath, [program, 'backup', 'create', ...words], {

@@ -1,4 +1,4 @@
-/** A broker joins a running cluster, takes half of its partitions, is emptied again and leaves. */
+/** A broker joins a running cluster, takes over half of the partitions, and is then drained and removed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AlterPartitionReassignmentsResponse } from '../../engine/protocol/generated/alter-partition-reassignments-response.js';
 import type { ListPartitionReassignmentsResponse } from '../../engine/protocol/generated/list-partition-reassignments-response.js';
@@ -73,7 +73,7 @@ async function move(cluster: BenchCluster, topic: string, indexes: readonly numb
   });
 }
 
-/** Asks the broker that stays; null if it does not respond. */
+/** Sends a request to the broker that stays in the cluster. Returns null if it does not respond. */
 async function ask<Response>(
   cluster: BenchCluster,
   key: number,

@@ -1,4 +1,4 @@
-/** `npm run bench:claims`: measures published claims about Apache Kafka's speed, in turn with Millrace. */
+/** `npm run bench:claims`: tests published claims about Apache Kafka's speed, alternating between it and Millrace. */
 
 import { hostname, tmpdir } from 'node:os';
 import { placesOf } from '../memory-disk.ts';

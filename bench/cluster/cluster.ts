@@ -1,4 +1,4 @@
-/** Three nodes that are brokers and controllers, of ours or of the peer, with the same properties. */
+/** A cluster of three combined broker and controller nodes. Millrace and the peer use the same properties. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterShape } from '../../cli/millrace/cluster/layout.ts';
@@ -13,7 +13,7 @@ import { launch, type Target } from '../target.ts';
 export const clusterNodes = 3;
 
 const entry = join(import.meta.dirname, '../../bin/millrace.js');
-/** Ports of the nodes, and of their metrics after them. */
+/** The nodes' listener ports, followed by their metrics ports. */
 const portsWanted = 100 + 2 * clusterNodes;
 
 export class BenchCluster {
@@ -46,7 +46,7 @@ export class BenchCluster {
   ): Promise<BenchCluster> {
     const directory = mkdtempSync(join(logRoot(options.logRoot), 'millrace-bench-'));
     const properties = {
-      // Room for the next round is made by deleting the topic of the last one.
+      // Each round's topic must be deleted quickly to free space for the next round.
       'log.segment.delete.delay.ms': '100',
       'log.initial.task.delay.ms': '100',
       'millrace.metrics.listener': '',
@@ -69,7 +69,7 @@ export class BenchCluster {
     return cluster;
   }
 
-  /** Resolves at its first response. */
+  /** Resolves when the node first responds. */
   async startNode(nodeId: number): Promise<void> {
     const node = this.nodes.find((each) => each.nodeId === nodeId)!;
     const port = node.isBroker ? node.port : node.controllerPort;

@@ -1,4 +1,4 @@
-/** `npm run bench -- cluster`: three nodes of ours and three of the peer, in turn. */
+/** `npm run bench -- cluster`: alternates between three-node clusters of Millrace and of the peer. */
 import { hostname } from 'node:os';
 import { type Options, readOptions, unusual, usualWarmSeconds } from '../options.ts';
 import type { Figures } from '../report.ts';
@@ -20,7 +20,7 @@ const produce =
   (cluster, _name, options) =>
     produceRound(cluster, { ...batches[batch], partitions }, options);
 
-/** Only a load warms a node; the others restart or kill nodes, or end within seconds. */
+/** Only sustained loads warm up a node. The other workloads restart or kill nodes, or end within seconds. */
 const isLoad = (workload: string): boolean => /produce|latency/.test(workload);
 
 const workloads: Readonly<Record<string, RunRound>> = {

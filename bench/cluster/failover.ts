@@ -1,4 +1,4 @@
-/** How long a cluster is without a controller, or a partition without a leader, when a node is killed; and how fast a follower catches up. */
+/** Measures controller and leader failover after a node is killed, and how fast a follower catches up. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,10 +15,10 @@ import { createClusterTopic, deleteClusterTopic, ignoreNoResponse, untilInSync }
 /** The timeout of one attempt, after which the request is retried at another node. */
 const tryMs = 500;
 const giveUpMs = 120_000;
-/** 5 GB with the options as they are. */
+/** Amounts to 5 GB with the default options. */
 const missedBytesPerMaxGb = 1.25e9;
 
-/** From SIGKILL of the active controller until a topic is made. */
+/** Measures the time from SIGKILL of the active controller until a topic is created. */
 export async function controllerFailover(cluster: BenchCluster, name: string): Promise<Figures> {
   const { client, nodes } = cluster;
   const kept = await createClusterTopic(cluster, `${name}-kept`, 1);
@@ -34,7 +34,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
     const message = { topics, timeoutMs: tryMs, validateOnly: false };
     const response = await client.call<CreateTopicsResponse>(nodeId, 19, 7, message, tryMs).catch(ignoreNoResponse);
     const code = response?.topics[0].errorCode;
-    // Made by a try whose response did not come in time.
+    // An earlier attempt that timed out may have created the topic.
     return code === 0 || code === 36;
   });
   const ms = made - killedAtMs;
@@ -43,10 +43,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
   return { 'controller killed, topic made ms': ms };
 }
 
-/**
- * From SIGKILL of a partition's leader, which is not the active controller, until a produce with acks=all succeeds
- * again.
- */
+/** Measures the time from SIGKILL of a partition leader (not the active controller) until acks=all succeeds again. */
 export async function leaderFailover(cluster: BenchCluster, name: string): Promise<Figures> {
   const { client } = cluster;
   const topic = await createClusterTopic(cluster, name, 3);
@@ -74,8 +71,8 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
 }
 
 /**
- * A follower that was away while much was produced: from the start of its process until it is in sync, and how fast it
- * replicated from its first byte on.
+ * Restarts a follower that is far behind. Measures the time from process start until it is in sync, and its replication
+ * throughput from the first byte.
  */
 export async function catchUp(cluster: BenchCluster, name: string, options: Options): Promise<Figures> {
   const { client, nodes } = cluster;
@@ -108,7 +105,7 @@ export async function catchUp(cluster: BenchCluster, name: string, options: Opti
   };
 }
 
-/** Resolves with when a log takes more than it had. */
+/** Resolves with the time at which the log first grew. */
 async function untilGrown(directory: string): Promise<number> {
   const before = logBytes(directory);
   return again(async () => logBytes(directory) > before);
@@ -119,7 +116,7 @@ function logBytes(directory: string): number {
   return logs.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 }
 
-/** Tries until it is true; returns when that was. */
+/** Retries until an attempt succeeds, and returns the time of that success. */
 async function again(attempt: (turn: number) => Promise<boolean>): Promise<number> {
   const giveUpAtMs = performance.now() + giveUpMs;
   for (let turn = 0; performance.now() < giveUpAtMs; turn++) {

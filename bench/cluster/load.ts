@@ -1,4 +1,4 @@
-/** Produce, latency and memory of a cluster: three replicas and acks=all, unless the load says otherwise. */
+/** Measures a cluster's produce throughput, latency and memory, by default with three replicas and acks=all. */
 import { residentMb } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { Histogram } from '../../cli/millrace/bench/load/histogram.ts';
 import type { Workload } from '../../cli/millrace/bench/load/workload.ts';
@@ -33,7 +33,7 @@ export function clusterLatencyRound(cluster: BenchCluster, _name: string, option
   return latencyRound(portsOf(cluster), { ...options, rate: 1000, acks: -1 });
 }
 
-/** Of the three nodes together. */
+/** Measures the combined memory of the three nodes. */
 export async function memoryRound(cluster: BenchCluster, _name: string, options: Options): Promise<Figures> {
   const now = () => cluster.targets.reduce((sum, { pid }) => sum + residentMb(pid).now, 0);
   const before = now();

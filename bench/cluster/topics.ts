@@ -1,4 +1,4 @@
-/** Topics with three replicas, whose partitions the nodes lead in turn. */
+/** Topics with three replicas and leaders assigned round-robin. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
@@ -10,7 +10,7 @@ import { deleteTopic } from '../load/topics.ts';
 import type { BenchCluster } from './cluster.ts';
 
 const createTopics = { key: 19, version: 7 };
-/** By the topic's id, as the load is. */
+/** This version identifies topics by ID, as the load does. */
 const produce = { key: 0, version: 13 };
 const giveUpMs = 60_000;
 
@@ -55,7 +55,9 @@ export async function untilInSync(
   });
 }
 
-/** One node knows who leads before the leader does, so each partition takes a record on all replicas first. */
+/**
+ * Writes a record to all replicas of each partition, because metadata can name a leader before that leader is ready.
+ */
 async function untilWritten(client: ClusterClient, { name, id, partitions }: Topic): Promise<void> {
   const { bytes } = await batchOf({ recordBytes: 100, records: 1 }, 0);
   for (let index = 0; index < partitions; index++) {
@@ -74,7 +76,7 @@ async function untilWritten(client: ClusterClient, { name, id, partitions }: Top
   }
 }
 
-/** Deletes it, and waits until its files are gone, so that there is room for the next. */
+/** Deletes the topic and waits until its files are gone, so that there is space for the next one. */
 export async function deleteClusterTopic({ nodes }: BenchCluster, topic: Topic): Promise<void> {
   await deleteTopic(nodes[0].port, topic);
   for (let i = 0; i < 200; i++) {

@@ -1,4 +1,6 @@
-/** How late a consumer gets delayed records, and whether it gets each once, while a broker is killed and started again. */
+/**
+ * Measures how late delayed records arrive, and whether each arrives exactly once, across a broker kill and restart.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../../cli/millrace/bench/results/figures.ts';
@@ -16,7 +18,7 @@ const recordsPerMinute = 100_000;
 const recordBytes = 100;
 /** The time for sending, before the first record is due. */
 const leadMs = 15_000;
-/** How long the consumer waits after the last time: for doubles, and at most for records that are missing. */
+/** How long the consumer waits after the last due time: for duplicates, and at most for missing records. */
 const afterMs = 1000;
 const timeoutMs = 60_000;
 const aimMs = 10;
@@ -39,7 +41,7 @@ async function oneRound(nodes: number, count: number, spanMs: number, options: O
   const configs = { 'millrace.delayed.delivery': 'true' };
   await client.admin.createTopic({ name: topic, partitions: options.partitions, replicationFactor: nodes, configs });
   const firstMs = Date.now() + leadMs;
-  // A prime step: records are not sent in the order of their times.
+  // A prime stride ensures that records are not sent in due-time order.
   const dueMs = Array.from({ length: count }, (_, index) => {
     return firstMs + Math.floor((((index * 104_729) % count) * spanMs) / count);
   });
@@ -71,7 +73,7 @@ async function oneRound(nodes: number, count: number, spanMs: number, options: O
     'restart ms': backMs - killedMs,
     'lost records': count - lateMs.size,
     'doubled records': doubled,
-    // The clocks of this process and of the broker are read to a millisecond.
+    // The clocks of this process and of the broker have millisecond resolution.
     'early records': all.filter((ms) => ms < -1).length,
   };
 }

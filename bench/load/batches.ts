@@ -7,11 +7,11 @@ import { compression } from '../../native-bindings/compression.ts';
 
 export interface BatchShape {
   readonly recordBytes: number;
-  /** The batch holds so many records, or as many as fit into so many bytes before they are compressed. */
+  /** The batch holds `records` records, or as many as fit in `batchBytes` before compression. */
   readonly records?: number;
   readonly batchBytes?: number;
   readonly codec?: CompressionCodec;
-  /** Records have keys of 16 bytes, each another. */
+  /** Gives each record a distinct 16-byte key. */
   readonly isKeyed?: boolean;
 }
 
@@ -20,13 +20,13 @@ export interface Batch {
   readonly records: number;
 }
 
-/** Partitions share so many different batches: enough that no cache holds one alone, few enough to be built quickly. */
+/** The number of distinct batches that partitions share: enough to defeat caching, but few enough to build quickly. */
 const differentBatches = 16;
 const overheadBytes = 16;
 
 const built = new Map<string, Promise<Batch>>();
 
-/** The batch that a partition is sent; built once for each shape. */
+/** Returns the batch to send to a partition. Batches are cached by shape. */
 export function batchOf(shape: BatchShape, partition: number): Promise<Batch> {
   const seed = partition % differentBatches;
   const name = JSON.stringify([shape, seed]);
@@ -42,7 +42,7 @@ async function buildBatch(shape: BatchShape, seed: number): Promise<Batch> {
   return { bytes, records: builder.recordCount };
 }
 
-/** The batch of a transaction: the first of its producer's epoch, which is 0. */
+/** Builds a transactional batch as the first one of producer epoch 0. */
 export function transactionalBatch(shape: BatchShape, seed: number, producerId: bigint): Uint8Array {
   const identity = { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true };
   return filled(new BatchBuilder(identity), shape, seed).build(checksum);

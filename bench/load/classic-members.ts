@@ -19,8 +19,8 @@ const heartbeatMs = 20;
 const heartbeatsPerSecond = 10_000;
 
 /**
- * Milliseconds until each group has `count` members, which all join at the same time, in one generation and with their
- * assignments.
+ * Joins `count` members to each group at once. Returns the milliseconds until every group's members have their
+ * assignments in the same generation.
  */
 export async function stableAfterMs(port: number, groupIds: readonly string[], count: number): Promise<number> {
   const clients = await connectAll(port, groupIds.length * count);
@@ -36,7 +36,7 @@ export async function stableAfterMs(port: number, groupIds: readonly string[], c
   }
 }
 
-/** When the group became stable. */
+/** Returns the time at which the group became stable. */
 async function untilStable(groupId: string, clients: readonly TestConnection[], beatMs: number): Promise<number> {
   /** For each member, the generation of its assignment. */
   const generations = new Array<number>(clients.length).fill(-1);
@@ -62,10 +62,7 @@ async function untilStable(groupId: string, clients: readonly TestConnection[], 
   return stableMs;
 }
 
-/**
- * The longest that the heartbeats of a group's only member wait for their responses, one due every so often, until it
- * is over.
- */
+/** Heartbeats as a group's only member every `everyMs` until `over` settles. Returns the highest heartbeat latency. */
 export async function longestBeatMs(
   port: number,
   groupId: string,

@@ -1,4 +1,4 @@
-/** Members of groups of the consumer protocol (KIP-848), with heartbeats as Java's consumer sends them. */
+/** Group members that use the consumer protocol (KIP-848) and heartbeat like the Java consumer. */
 
 import type { ConsumerGroupHeartbeatResponse } from '../../engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { pause } from '../../operations/pause.ts';
@@ -16,8 +16,8 @@ interface Member {
 }
 
 /**
- * Milliseconds until each group has all its members, which join at the same time, and each member has its share of the
- * topic. The topic has as many partitions as a group has members, or a multiple of that.
+ * Joins all members at once, and returns the milliseconds until each has its share of the topic. The partition count
+ * must be a multiple of the group size.
  */
 export async function balancedAfterMs(
   port: number,
@@ -35,7 +35,7 @@ export async function balancedAfterMs(
   }
 }
 
-/** The members of a group share a connection: no response waits for another one. */
+/** The members of a group can share a connection, because no response depends on another request. */
 async function untilBalanced(client: TestConnection, topic: Topic, groupId: string, count: number): Promise<number> {
   const share = topic.partitions / count;
   const members = Array.from({ length: count }, (): Member => {
@@ -51,7 +51,7 @@ async function untilBalanced(client: TestConnection, topic: Topic, groupId: stri
       if (epochs.size === 1 && members.every(({ partitions }) => partitions.length === share)) {
         balancedMs = performance.now();
       }
-      // A member that gave up or got partitions reports that at once.
+      // A member whose assignment has changed acknowledges it immediately.
       if (!isChanged) await Promise.race([pause(heartbeatIntervalMs), isOver]);
     }
     end();

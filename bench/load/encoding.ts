@@ -2,7 +2,7 @@ import { apiTable } from '../../engine/protocol/api-table.ts';
 import { encodeRequestHeader } from '../../engine/protocol/generated/request-header.js';
 import { Writer } from '../../engine/protocol/writer.ts';
 
-/** A whole request, its size in front. */
+/** Encodes a request with its size prefix. */
 export async function encodeFrame(apiKey: number, version: number, clientId: string, body: object): Promise<Buffer> {
   const row = apiRow(apiKey);
   const codec = await row.loadRequest();
@@ -13,7 +13,7 @@ export async function encodeFrame(apiKey: number, version: number, clientId: str
   return withSize(writer.toBytes());
 }
 
-/** A whole response, its size in front. */
+/** Encodes a response with its size prefix. */
 export async function encodeResponse(apiKey: number, version: number, body: object): Promise<Buffer> {
   const row = apiRow(apiKey);
   const codec = await row.loadResponse();

@@ -1,24 +1,24 @@
-/** Requests built before a run, and the responses to them that the sink gives. */
+/** Requests that are built before a run, and the sink's responses to them. */
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { type Batch, type BatchShape, batchOf } from './batches.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
 import type { Topic } from './topic.ts';
 
-/** The client holds them all. */
+/** The client keeps all frames in memory. */
 const maxFrameBytes = 512 * 1024 * 1024;
 
 const produceKey = 0;
 const fetchKey = 1;
 
-/** Versions that today's clients speak with Apache Kafka 4.3: topics by id. */
+/** The versions that current clients use with Apache Kafka 4.3. They identify topics by ID. */
 const loadVersions = { produce: 13, fetch: 17 } as const;
 
 export interface FrameSet {
-  /** A frame and the connection that sends it, round and round with the others of that connection. */
+  /** Each frame and the connection that sends it. A connection cycles through its frames. */
   readonly frames: readonly { readonly connection: number; readonly bytes: Buffer }[];
-  /** Responses by the number that stands in a frame's client id. */
+  /** Responses, indexed by the number in a frame's client ID. */
   readonly responses: readonly Buffer[];
-  /** Where a response has its first error code. */
+  /** The byte offset of the first error code in a response. */
   readonly errorAt: number;
 }
 
@@ -29,7 +29,7 @@ export interface ProduceLoad {
   readonly acks: number;
 }
 
-/** One batch a request, over all partitions in turn; each connection begins at another one. */
+/** Each request has one batch. Connections cycle through all partitions, each starting at a different one. */
 export async function produceFrames(load: ProduceLoad): Promise<FrameSet> {
   const { topic, connections, acks } = load;
   const byPartition: Buffer[] = [];
@@ -104,12 +104,12 @@ export interface FetchLoad {
   readonly topic: Topic;
   readonly connections: number;
   readonly partitionBytes: number;
-  /** How the topic was filled: equal batches, so many a partition. */
+  /** Each partition was filled with `batches` copies of this batch. */
   readonly batch: Batch;
   readonly batches: number;
 }
 
-/** Each connection reads its share of the partitions from beginning to end, again and again. */
+/** Each connection repeatedly reads its share of the partitions from beginning to end. */
 export async function fetchFrames(load: FetchLoad): Promise<FrameSet> {
   const { connections, batch } = load;
   const step = Math.max(1, Math.floor(load.partitionBytes / batch.bytes.length));
@@ -169,13 +169,13 @@ function fetchResponse(load: FetchLoad, connection: number, batches: number, err
   return encodeResponse(fetchKey, loadVersions.fetch, { responses });
 }
 
-/** Where two responses differ that are the same but for an error code of 0 and 1: its second byte. */
+/** Locates the error code by comparing responses with codes 0 and 1, which differ only in the code's second byte. */
 export function whereTheyDiffer(good: Buffer, bad: Buffer): number {
   for (let at = 0; at < good.length; at++) if (good[at] !== bad[at]) return at - 1;
   throw new Error('the responses do not differ');
 }
 
-/** What the load client reads: each different frame once, then which connection sends which. See client.c. */
+/** Writes the load client's input: the distinct frames, then their assignment to connections. See client.c. */
 export function writeFrames(path: string, frames: FrameSet['frames']): void {
   const unique = [...new Set(frames.map(({ bytes }) => bytes))];
   const bytesOfAll = unique.reduce((sum, { length }) => sum + length, 0);

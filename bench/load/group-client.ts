@@ -13,7 +13,7 @@ const offsetCommit = { key: 8, version: 8 };
 const findCoordinator = { key: 10, version: 4 };
 
 const askAgainMs = 20;
-/** A listener's backlog holds no more, and a broker resets connections beyond it. */
+/** More would overflow the listen backlog, and the broker would reset the excess connections. */
 const connectsAtOnce = 40;
 
 export async function connectAll(port: number, count: number): Promise<TestConnection[]> {
@@ -48,7 +48,7 @@ export async function commitFrames(topic: Topic, connections: number, groups: re
   return { frames, responses: [good], errorAt: whereTheyDiffer(good, await respond(1)) };
 }
 
-/** Looks for the coordinators of the groups, which makes the offsets topic, and waits until all take commits. */
+/** Finds the group coordinators, which creates the offsets topic, and waits until they all accept commits. */
 export async function untilCoordinated(port: number, topic: Topic, groups: readonly string[]): Promise<void> {
   const client = await TestConnection.connect(port);
   try {

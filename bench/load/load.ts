@@ -9,6 +9,6 @@ export interface Load {
   readonly partitions: number;
   readonly acks: number;
   readonly topicConfigs: Readonly<Record<string, string>>;
-  /** Requests a second of each connection; 0: as much as goes. */
+  /** Requests per second per connection, or 0 for no limit. */
   readonly rate: number;
 }

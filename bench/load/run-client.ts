@@ -10,21 +10,20 @@ import { runProgram } from './run-program.ts';
 
 export interface ClientOptions {
   readonly connections: number;
-  /** Threads of the client. */
   readonly threads: number;
   readonly inFlight: number;
   readonly warmUpMs: number;
   readonly durationMs: number;
-  /** Sent and received together; the run ends there at the latest. */
+  /** The run ends early once this many bytes have been sent and received in total. */
   readonly maxBytes: number;
   readonly acks: number;
-  /** How many requests one system call may send: 1 is what producers do, more takes less of the machine. */
+  /** The maximum number of requests per system call. Real producers send one, but more uses less CPU. */
   readonly gather: number;
-  /** Requests a second of each connection, timed from when they were due; as much as goes if left out. */
+  /** Requests per second per connection, timed from their scheduled send time. Unlimited if omitted. */
   readonly rate?: number;
 }
 
-/** What the client counted between warm-up and end; `all…` with the warm-up. */
+/** The client's counters after the warm-up. The `all…` fields include the warm-up. */
 export interface ClientResult {
   readonly requests: number;
   readonly bytesSent: number;
@@ -36,7 +35,7 @@ export interface ClientResult {
   readonly allBytesReceived: number;
   readonly allSeconds: number;
   readonly clientCpuSeconds: number;
-  /** From the sending of a request to its response; at a rate, from the moment at which it was due. */
+  /** The time from sending a request to its response. At a fixed rate, it starts at the scheduled send time. */
   readonly latencyUs: { readonly p50: number; readonly p99: number; readonly p999: number; readonly max: number };
 }
 
@@ -47,11 +46,11 @@ export interface Measured {
 }
 
 export interface Round extends ClientResult {
-  /** Of the measured process, warm-up included. */
+  /** The CPU time of the measured process, including the warm-up. */
   readonly brokerCpuSeconds: number;
 }
 
-/** Throws where not a single request was counted: there would be no figures. */
+/** Throws if no request was counted, because there would be nothing to report. */
 export async function runClient(target: Measured, frames: FrameSet, options: ClientOptions): Promise<Round> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-load-'));
   const file = join(directory, 'frames');

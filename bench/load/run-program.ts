@@ -1,8 +1,8 @@
-/** Runs a program to its end. */
+/** Runs a program to completion. */
 import { spawn } from 'node:child_process';
 import { endWithUs } from '../children.ts';
 
-/** One of the harness's programs: its result is the JSON that it prints. */
+/** Runs one of the harness's programs and parses the JSON that it prints. */
 export async function runProgram(command: string, args: readonly string[]): Promise<unknown> {
   return JSON.parse(await outputOf(command, args));
 }

@@ -1,4 +1,4 @@
-/** Topics of a run: made before it, filled where it reads, deleted after it. */
+/** Creates a run's topics, fills them for fetch loads, and deletes them afterwards. */
 
 import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
 import type { DeleteTopicsResponse } from '../../engine/protocol/generated/delete-topics-response.js';
@@ -53,7 +53,7 @@ async function untilLed(client: TestConnection, name: string, partitions: number
   throw new Error(`${name} has no leaders`);
 }
 
-/** Leaders are named before they serve: asks each partition until it responds. */
+/** Polls each partition until it responds, because metadata names leaders before they are ready. */
 async function untilServed(client: TestConnection, name: string, count: number): Promise<void> {
   for (let round = 0; round < 500; round++) {
     if ((await latestOffsets(client, name, count)).every((one) => one.errorCode === 0)) return;

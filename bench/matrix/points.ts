@@ -1,9 +1,9 @@
-/** The load matrix: its axes, and the points that are measured. */
+/** The axes of the load matrix, and the points that are measured. */
 import { compressionCodec } from '../../engine/base/codec.ts';
 import type { BatchShape } from '../load/batches.ts';
 import type { Load } from '../load/load.ts';
 
-/** Each axis with its values, from less to more. `flush` is the topic's flush.messages. */
+/** Each axis with its values in ascending order. `flush` is the topic's flush.messages. */
 export const axes = {
   batch: ['1', '10', '16k', '64k', '1m'],
   codec: ['none', 'gzip', 'snappy', 'lz4', 'zstd'],
@@ -22,7 +22,7 @@ export type Point = Readonly<Record<Axis, string>> & { readonly kind: Kind };
 
 const base = { batch: '64k', codec: 'none', acks: 'all', flush: 'none', partitions: '6', keyed: 'no' };
 
-/** What a point has where nothing else is said. */
+/** The default values of a point. */
 const basePoints: Readonly<Record<Kind, Point>> = {
   produce: { kind: 'produce', ...base, connections: '4' },
   fetch: { kind: 'fetch', ...base, connections: '2' },
@@ -36,13 +36,13 @@ const batchShapes: Readonly<Record<string, BatchShape>> = {
   '1m': { recordBytes: 1000, batchBytes: 1_000_000 },
 };
 
-/** The name of a point's line of results: its batches, and where else it is not the base. */
+/** Names a point in the results by its batch size and the axes on which it differs from the defaults. */
 export function pointName(point: Point): string {
   const parts = axisNames.filter((axis) => axis === 'batch' || point[axis] !== basePoints[point.kind][axis]);
   return [point.kind, ...parts.map((axis) => `${axis}=${point[axis]}`)].join(' ');
 }
 
-/** The opposite of `pointName`; numbers may be others than those of the matrix. Throws on words that it does not know. */
+/** The inverse of `pointName`. Also accepts numbers that are not in the matrix, but throws on unknown words. */
 export function parsePoint(text: string): Point {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
   const kind = words[0] === 'fetch' || words[0] === 'produce' ? (words.shift() as Kind) : 'produce';
@@ -73,7 +73,7 @@ export function loadOf(point: Point): Load {
     partitions: Number(point.partitions),
     acks: point.acks === 'all' ? -1 : Number(point.acks),
     topicConfigs: {
-      // Records that are fetched again and again must stay, whatever else the brokers delete.
+      // Records that are fetched repeatedly must be exempt from the brokers' retention limit.
       ...(isFetch ? { 'retention.bytes': '-1' } : {}),
       ...(point.flush === 'none' ? {} : { 'flush.messages': point.flush }),
     },
@@ -81,7 +81,7 @@ export function loadOf(point: Point): Load {
   };
 }
 
-/** The points of the short suite: each axis once, around the batches of 64 KB and of one record that are workloads of their own. */
+/** The points of the short suite. Each axis is varied once, starting from the 64 KB and single-record workloads. */
 export function shortPoints(): Point[] {
   const names = [
     'batch=64k codec=gzip',
@@ -98,11 +98,11 @@ export function shortPoints(): Point[] {
   return names.map(parsePoint);
 }
 
-/** Every value of every axis around every size of batch, and of fetches those axes that they have. */
+/** Sweeps every axis for every batch size. Fetches sweep only the axes that apply to them. */
 export function allPoints(): Point[] {
   return [
     ...axes.batch.flatMap((batch) => sweeps({ ...basePoints.produce, batch }, axisNames)),
-    // Topics are filled by single batches: small ones take too long.
+    // Topics are filled one batch at a time, which would take too long with small batches.
     ...['16k', '64k', '1m'].flatMap((batch) =>
       sweeps({ ...basePoints.fetch, batch }, ['partitions', 'connections']).filter(
         ({ partitions, connections }) => Number(partitions) <= 100 && Number(connections) <= 20,
@@ -121,7 +121,9 @@ function sweeps(center: Point, along: readonly Axis[]): Point[] {
   return [center, ...others];
 }
 
-/** A gigabyte of frames in the client, or of requests begun in the broker, measures the machine's memory. */
+/**
+ * A gigabyte of frames in the client, or of partial requests in the broker, would only measure the machine's memory.
+ */
 const maxBytes = 128 * 1024 * 1024;
 
 function isAffordable(point: Point): boolean {

@@ -10,7 +10,7 @@ import { validationConfig } from '../../test/support/samples/validation-config.t
 import { logFixture, openTestLog, testBatch } from '../../test/support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../test/support/worlds/simulated-disk.ts';
 
-/** A disk that takes everything and keeps nothing: what is left is the log's own work. */
+/** A disk that discards all writes, so that only the log's own work is measured. */
 class ForgetfulDisk extends SimulatedDisk {
   override write(...[, , buffers, done]: Parameters<SimulatedDisk['write']>): void {
     let bytes = 0;
@@ -19,7 +19,7 @@ class ForgetfulDisk extends SimulatedDisk {
   }
 }
 
-/** The way of one batch from its check to the log, and the look-up of an offset in an index of a full segment. */
+/** Measures validating and appending one batch, and looking up an offset in the index of a full segment. */
 export async function register(bench: Bench): Promise<void> {
   const fixture = logFixture();
   const result = new ValidationResult();

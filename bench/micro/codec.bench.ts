@@ -8,7 +8,7 @@ import { Writer } from '../../engine/protocol/writer.ts';
 const produceVersion = 13;
 const metadataVersion = 13;
 
-/** A generic codec over a response of some size, and the view that a Produce request is read by. */
+/** Measures a generic codec on a medium-sized response, and the view that parses Produce requests. */
 export function register(bench: Bench): void {
   const writer = new Writer();
   const metadata = {

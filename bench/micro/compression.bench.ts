@@ -5,7 +5,7 @@ import { compression, plainCompression } from '../../native-bindings/compression
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 const inflatedBytes = 65_536;
 
-/** 64 KB of lines that look like a log's, each codec both ways, native and plain. */
+/** Compresses and decompresses 64 KB of log-like text with each codec, both native and in JavaScript. */
 export async function register(bench: Bench): Promise<void> {
   const text = Array.from(
     { length: 2000 },

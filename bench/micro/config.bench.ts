@@ -3,7 +3,7 @@ import { builtInProperties, parseBrokerConfig } from '../../engine/metadata/conf
 import { noDynamicConfigs, resolveBroker } from '../../engine/metadata/config/resolve.ts';
 import { topicConfig } from '../../engine/metadata/config/topic-config.ts';
 
-/** What a start pays for its configuration, and what a topic does. */
+/** Measures the cost of resolving the configuration at startup and for each topic. */
 export function register(bench: Bench): void {
   const properties = builtInProperties();
   const { values } = resolveBroker(parseBrokerConfig(properties), noDynamicConfigs);

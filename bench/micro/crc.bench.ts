@@ -1,7 +1,7 @@
 import type { Bench } from 'tinybench';
 import { builtChecksum, plainChecksum } from '../../native-bindings/checksum.ts';
 
-/** CRC-32C over what a produce brings: one small record, and a full batch. */
+/** Measures CRC-32C on one small record and on a full batch. */
 export function register(bench: Bench): void {
   const bytes = new Uint8Array(new SharedArrayBuffer(65_536)).map((_, at) => at * 31);
   for (const sizeBytes of [150, 65_536]) {

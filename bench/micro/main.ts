@@ -1,6 +1,6 @@
 /**
- * Micro-benchmarks: every *.bench.ts beside this file, or those whose name holds one of the arguments. `--ms N` is how long
- * each of them is repeated (300); `--json` writes their medians as one object, in place of tables.
+ * Runs every *.bench.ts in this directory, or those whose name contains one of the arguments. `--ms N` sets the
+ * duration of each benchmark (default 300). `--json` prints the medians as one object instead of tables.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ for (const file of files.sort()) {
   await register(bench);
   await bench.run();
   for (const { name, result } of bench.tasks) {
-    // A task that throws is fast and says nothing.
+    // A task that throws would otherwise just look fast.
     if ('error' in result) process.exitCode = 1;
     else if ('latency' in result) medians[`${name} ns`] = result.latency.p50 * 1e6;
   }

@@ -6,7 +6,7 @@ const fetch = 1;
 /** One call is too short to be timed by itself. */
 const perRun = 1000;
 
-/** All that is counted of a request, a thousand times; beside it as many looks at the clock and atomic additions. */
+/** Records a request's metrics 1,000 times. The same number of clock reads and atomic additions serve as a baseline. */
 export function register(bench: Bench): void {
   const metrics = new Metrics(Metrics.allocate(), () => true);
   const words = new Int32Array(new SharedArrayBuffer(64));

@@ -5,7 +5,7 @@ import { descriptorWord } from '../../engine/ring/layout.ts';
 import { PeerSender } from '../../engine/ring/peer-sender.ts';
 import { createRing, RingConsumer, RingProducer } from '../../engine/ring/ring.ts';
 
-/** What a batch owned by another shard costs on its way there and back, without the waking up. */
+/** Measures a batch's round trip to the shard that owns its partition, excluding the wake-up. */
 export function register(bench: Bench): void {
   const limits = ringLimitsFor(2);
   const ring = createRing(limits.slots);

@@ -6,7 +6,7 @@ import type { Figures } from '../report.ts';
 
 const timeoutMs = 120_000;
 
-/** From the source's acknowledgement of a record until a consumer of the destination has it. */
+/** Measures the time from the source's acknowledgement of a record until it is consumed from the destination. */
 export async function mirrorLatency(
   source: Client,
   destination: Client,

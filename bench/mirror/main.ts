@@ -1,4 +1,6 @@
-/** `npm run bench:mirror`: a mirror beside MirrorMaker 2, which is the peer here, and with 100,000 partitions. */
+/**
+ * `npm run bench:mirror`: compares a mirror with MirrorMaker 2 as the peer, and measures it with 100,000 partitions.
+ */
 import { runParts } from '../steps.ts';
 import { measureCopying } from './copying.ts';
 import { measurePartitions } from './partitions.ts';

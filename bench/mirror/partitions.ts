@@ -11,7 +11,7 @@ import { startSite } from './site.ts';
 
 const [topicCount, partitionsPerTopic] = [1000, 100];
 const timed = { count: 2000, intervalMs: 5 };
-/** It has two runs of the coordinator's periodic tasks. */
+/** Long enough for two runs of the coordinator's periodic tasks. */
 const idleSeconds = 20;
 
 export async function measurePartitions(options: Options, progress: Progress): Promise<Measured> {

@@ -3,12 +3,12 @@ import { existsSync, globSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
 export interface Benchmark {
-  /** It has the files of workloads, drivers and payloads. */
+  /** Contains the workload, driver and payload files. */
   readonly directory: string;
   readonly classpath: string;
 }
 
-/** `path` is its unpacked binary distribution. */
+/** `path` is the benchmark's unpacked binary distribution. */
 export function findBenchmark(path: string | undefined): Benchmark {
   if (path === undefined) throw new Error('--source DIR must name an installed OpenMessaging benchmark');
   const directory = resolve(path);

@@ -1,4 +1,6 @@
-/** `npm run bench:openmessaging`: the OpenMessaging benchmark with its own driver for Kafka, at both programs in turn. */
+/**
+ * `npm run bench:openmessaging`: runs the OpenMessaging benchmark with its Kafka driver against each broker in turn.
+ */
 import { hostname, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { placesOf } from '../memory-disk.ts';

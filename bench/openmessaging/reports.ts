@@ -2,7 +2,9 @@
 import { spread } from '../../cli/millrace/bench/results/figures.ts';
 import type { Figures } from '../report.ts';
 
-/** Its file of results, as far as it is used. Lists have a value for each ten seconds; times are in milliseconds. */
+/**
+ * The fields of the result file that are used here. Lists have one value per ten seconds. Times are in milliseconds.
+ */
 export interface Report {
   readonly messageSize: number;
   readonly publishRate: readonly number[];
@@ -14,11 +16,11 @@ export interface Report {
   readonly aggregatedEndToEndLatency999pct: number;
 }
 
-/** `busyCores`: the brokers' CPU seconds a second. Throws if records were refused. */
+/** `busyCores` is the brokers' CPU seconds per second. Throws if any records were rejected. */
 export function figuresOf(report: Report, busyCores: number): Figures {
   const errors = Math.max(...report.publishErrorRate);
   if (errors > 0) throw new Error(`the producers had up to ${errors.toFixed(1)} errors a second`);
-  // Medians, because the first ten seconds also count what was sent while the warm-up was summed up.
+  // Use medians, because the first period also counts records sent while the warm-up results were aggregated.
   const rate = spread(report.publishRate).median;
   return {
     'records/s': rate,
@@ -31,7 +33,7 @@ export function figuresOf(report: Report, busyCores: number): Figures {
   };
 }
 
-/** The line that it logs every ten seconds, or null for any other line. */
+/** Parses the line that the benchmark logs every ten seconds. Returns null for any other line. */
 export function periodOf(line: string): Figures | null {
   const found = /Pub rate +([\d.]+) msg\/s .* Pub Latency \(ms\) avg: +[\d.]+ - 50%: +[\d.]+ - 99%: +([\d.]+)/.exec(
     line,

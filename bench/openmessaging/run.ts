@@ -17,13 +17,13 @@ import type { Benchmark } from './installation.ts';
 import { figuresOf, periodOf } from './reports.ts';
 
 export interface Trial {
-  /** Names of its own files, in `workloads/` and `driver-kafka/`. */
+  /** Names of files in the benchmark's `workloads/` and `driver-kafka/` directories. */
   readonly workload: string;
   readonly driver: string;
   readonly nodes: number;
   readonly warmMinutes: number;
   readonly minutes: number;
-  /** Records a second; null: as the workload says. */
+  /** Records per second, or null for the workload's own rate. */
   readonly rate: number | null;
 }
 
@@ -32,7 +32,7 @@ const brokerProperties = {
   // As in the benchmark's own deployment, because its batches are up to 1 MiB.
   'message.max.bytes': '10485760',
   'replica.fetch.max.bytes': '10485760',
-  // Minutes at full speed would not fit into memory.
+  // Several minutes of records at full throughput would not fit in memory.
   'log.segment.bytes': String(32 * 2 ** 20),
   'log.retention.bytes': String(128 * 2 ** 20),
 };
@@ -44,7 +44,7 @@ function recommendedFlags(nodes: number): string[] {
   return [`-Xmx${heap}`, `-Xms${heap}`, '-XX:G1HeapRegionSize=16M', ...metaspace];
 }
 
-/** Beyond its minutes, it needs time to start and to end. */
+/** Extra time for the benchmark's startup and shutdown. */
 const spareMinutes = 5;
 
 export async function runTrial(
@@ -73,7 +73,7 @@ export async function runTrial(
   endWithUs(child, directory);
   const output = collect(child);
   const warming: Figures[] = [];
-  /** At the start of the part that counts, and after each ten seconds of it. */
+  /** Samples taken at the start of the measured phase and every ten seconds after that. */
   const marks: { readonly atMs: number; readonly cpu: number }[] = [];
   createInterface({ input: child.stderr }).on('line', (line) => {
     const period = periodOf(line);
@@ -82,7 +82,7 @@ export async function runTrial(
       marks.push({ atMs: performance.now(), cpu: cluster.targets.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0) });
     }
   });
-  // Threads of its clients can keep it alive after it has written its result.
+  // The benchmark's client threads can keep its process alive after the result is written.
   const isWritten = (): boolean => existsSync(report) && readFileSync(report, 'utf8').endsWith('\n}');
   const looking = setInterval(() => isWritten() && child.kill('SIGKILL'), 500);
   await once(child, 'close').finally(() => clearInterval(looking));

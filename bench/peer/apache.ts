@@ -33,7 +33,7 @@ export function classpath(): string {
   return path;
 }
 
-/** Makes the peer's directory ready, as its users do before the first start. */
+/** Formats the peer's log directory, as users do before the first start. */
 export function formatApache(files: NodeFiles): void {
   const args = [
     '-cp',
@@ -81,7 +81,7 @@ export function brokerArgs(directory: string, memory: readonly string[] = heap):
 
 function logFlag(directory: string): string {
   const config = join(directory, 'log4j2.properties');
-  // This logger says when the node has started.
+  // This logger reports when the node has started.
   const text = `${quietLog}logger.server.name = kafka.server.KafkaRaftServer\nlogger.server.level = info\n`;
   if (!existsSync(config)) writeFileSync(config, text);
   return `-Dlog4j2.configurationFile=${config}`;

@@ -1,4 +1,4 @@
-/** The same server.properties for us and for the peer. */
+/** Writes the same server.properties for Millrace and for the peer. */
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ export interface NodeFiles {
   readonly port: number;
 }
 
-/** In memory where the system has such a place, so that the disk is not what is measured. */
+/** Defaults to an in-memory file system if there is one, so that the disk does not dominate the measurement. */
 export function logRoot(asked: string | undefined): string {
   return asked ?? (existsSync('/dev/shm') ? '/dev/shm' : tmpdir());
 }
@@ -51,14 +51,14 @@ export async function writeNodeFiles(
     'controller.quorum.bootstrap.servers': `127.0.0.1:${controllerPort}`,
     'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
     'log.dirs': logDirectories.join(),
-    // Apache Kafka passes over the keys of others; its directories are formatted by its own tool.
+    // Apache Kafka ignores unknown keys. Its directories are formatted by its own tool.
     'millrace.format.new.directories': 'true',
     'offsets.topic.replication.factor': '1',
     'transaction.state.log.replication.factor': '1',
     'transaction.state.log.min.isr': '1',
     'share.coordinator.state.topic.replication.factor': '1',
     'share.coordinator.state.topic.min.isr': '1',
-    // Room for the next round is made by deleting the topic of the last one.
+    // Each round's topic must be deleted quickly to free space for the next round.
     'log.segment.delete.delay.ms': '100',
     'log.initial.task.delay.ms': '100',
     ...extra,

@@ -11,7 +11,7 @@ export function canStartOurs(checkout = thisCheckout): boolean {
   return existsSync(join(checkout, entry));
 }
 
-/** `compileCache` holds what Node compiled: empty for a cold start. */
+/** `compileCache` is Node's compile cache directory, which is empty for a cold start. */
 export function startOurs(
   files: NodeFiles,
   compileCache = join(files.directory, 'compile-cache'),
@@ -30,7 +30,7 @@ export function startOurs(
   });
 }
 
-/** What a broker of ours says of itself at its end. */
+/** The counters that a Millrace broker logs at shutdown. */
 export interface Counters {
   readonly producedBytes: number;
   readonly fetchedBytes: number;
@@ -40,8 +40,8 @@ export interface Counters {
 }
 
 /**
- * The counters that the broker logs as `counters` when it stops: one of its structured log lines, on either stream.
- * null where there is no such line.
+ * Parses the structured `counters` log line that the broker writes to either stream at shutdown. Returns null if there
+ * is none.
  */
 export function readCounters(output: string): Counters | null {
   const lines = output.split('\n').filter((line) => line.startsWith('{') && line.includes('"counters"'));

@@ -59,7 +59,7 @@ export async function figuresCommand(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Returns whether the run succeeded. Otherwise its stored result stays as it is, and what it has written is kept. */
+/** Returns whether the run succeeded. After a failure, the stored result is unchanged and the run's output is kept. */
 export function renewRun({ name, command, warmSeconds }: PublishedRun, values: Partial<Values>, stdout = 1): boolean {
   const [[script, ...own], call] = command.split(' -- ').map((part) => part.split(' '));
   const scratch = mkdtempSync(join(tmpdir(), 'millrace-figures-'));

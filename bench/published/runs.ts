@@ -7,13 +7,13 @@ export const publishedDirectory = join(import.meta.dirname, '../../results/publi
 
 export interface PublishedRun {
   readonly name: string;
-  /** On two quiet cores. It is an estimate. */
+  /** The estimated duration on two idle cores. */
   readonly minutes: number;
   /** A script in bench/ with its options. What follows ` -- ` is a call of `millrace bench`. */
   readonly command: string;
   /** The minimum warm-up of the peer. */
   readonly warmSeconds: number;
-  /** A feature is compared with another program than Apache Kafka, and only measured on request. */
+  /** Feature runs are compared with a program other than Apache Kafka, and are only measured on request. */
   readonly isFeature?: boolean;
 }
 

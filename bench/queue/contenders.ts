@@ -20,7 +20,7 @@ export interface Payload {
 
 export interface OpenQueue extends AsyncDisposable {
   add(payload: Payload): Promise<unknown>;
-  /** In the fastest way that the library has. */
+  /** Adds the jobs with the library's fastest method. */
   addAll(payloads: readonly Payload[]): Promise<unknown>;
   work(handler: (payload: Payload) => void, concurrency: number): AsyncDisposable;
 }

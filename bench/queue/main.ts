@@ -1,4 +1,4 @@
-/** `npm run bench:queue`: `millrace/queue` beside BullMQ, which is the peer here. */
+/** `npm run bench:queue`: compares `millrace/queue` with BullMQ as the peer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../../cli/millrace/bench/results/figures.ts';
@@ -8,13 +8,13 @@ import { runParts } from '../steps.ts';
 import { type OpenQueue, startBullMq, startMillraceQueue } from './contenders.ts';
 
 const concurrency = 100;
-/** The backlog is also processed at these. The default is 1. */
+/** Additional concurrency levels at which the backlog is processed. The default is 1. */
 const lowerConcurrencies = [1, 10];
 const [jobCount, jobsPerCall] = [30_000, 1000];
 const [timedCount, intervalMs] = [1000, 2];
 const text = 'x'.repeat(100);
 
-/** A backlog is added and then processed. The time for it starts at the first job, when the worker has connected. */
+/** Adds a backlog and then processes it. Processing is timed from the first job, after the worker has connected. */
 async function throughput(queue: OpenQueue, slots: number): Promise<Figures> {
   const payloads = Array.from({ length: jobsPerCall }, () => ({ addedMs: 0, text }));
   const addingMs = performance.now();
@@ -29,7 +29,7 @@ async function throughput(queue: OpenQueue, slots: number): Promise<Figures> {
   return { 'processed jobs/s': (1000 * jobCount) / (await done.promise), 'added jobs/s': (1000 * jobCount) / addMs };
 }
 
-/** From the call of `add` to the call of the handler, with an idle worker. */
+/** Measures the time from calling `add` until an idle worker calls the handler. */
 async function latency(queue: OpenQueue): Promise<Figures> {
   const micros: number[] = [];
   let arrived = Promise.withResolvers<void>();

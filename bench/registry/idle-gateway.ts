@@ -1,4 +1,4 @@
-/** What producers get from a node whose gateway has nothing to do, and from one without a gateway. */
+/** Compares produce performance on a node with an idle gateway and on a node without a gateway. */
 
 import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { freePort } from '../../test/support/nodes/free-port.ts';

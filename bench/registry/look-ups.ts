@@ -1,4 +1,4 @@
-/** Schemas that one client looks up, one after the other over one connection. */
+/** Measures sequential schema lookups over a single connection. */
 
 import { Agent, request } from 'node:http';
 import { percentile } from '../../cli/millrace/bench/results/figures.ts';
@@ -13,7 +13,7 @@ import { measuredRounds } from '../rounds.ts';
 const schemas = 200;
 const fields = 20;
 
-/** A record schema of some 1 KB. */
+/** A record schema of about 1 KB. */
 export function schemaOf(index: number): string {
   const names = Array.from({ length: fields }, (_, field) => `field_${field}`);
   const described = names.map((name) => ({ name, type: ['null', 'string'], default: null }));
@@ -28,7 +28,7 @@ export class HttpClient implements Disposable {
     this.port = port;
   }
 
-  /** Resolves with the time in µs until the whole response was there. */
+  /** Resolves with the time in µs until the whole response has arrived. */
   ask(path: string, body?: object): Promise<number> {
     const startedAt = performance.now();
     const { promise, resolve, reject } = Promise.withResolvers<number>();

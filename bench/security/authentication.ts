@@ -1,4 +1,4 @@
-/** What clients that authenticate, and others that never finish, cost a node and its producers. */
+/** Measures how authenticating clients and unfinished handshakes affect a node and its producers. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -35,7 +35,7 @@ export async function measureAuthentication(options: Options): Promise<Measured>
   execFileSync(command, ['--bootstrap-server', `127.0.0.1:${port}`, ...alter]);
   const figures: Record<string, number> = {};
 
-  /** Runs a step, and notes what it does to the node and to the producer beside it. */
+  /** Runs a step, and records its effect on the node and on a concurrent producer. */
   async function step(name: string, run: () => Promise<unknown>): Promise<void> {
     writeFileSync(holds, '');
     const times = { seconds: seconds - 1, warmUpSeconds: 0.5 };

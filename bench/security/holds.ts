@@ -1,6 +1,6 @@
 /**
- * Loaded into each thread of a node under test: notes how long a thread did not come back to its event loop, in its own
- * CPU time, so that other processes on the machine do not count. Each line is a hold in milliseconds.
+ * Loaded into each thread of the node under test to record event loop stalls, one per line, in milliseconds. It uses
+ * the thread's CPU time, so that other processes do not affect the result.
  */
 import { appendFileSync } from 'node:fs';
 
@@ -8,7 +8,7 @@ const file = process.env.MILLRACE_BENCH_HOLDS;
 const lookEveryMs = 5;
 const shortestMs = 10;
 
-/** Undefined in releases of Node that do not tell the time of a thread. */
+/** Undefined in Node releases that do not report per-thread CPU time. */
 const timeOfThread: (() => NodeJS.CpuUsage) | undefined = process.threadCpuUsage?.bind(process);
 
 if (file !== undefined && timeOfThread !== undefined) {

@@ -7,7 +7,7 @@ import type { SaslClients } from '../../engine/security/sasl/sasl-clients.ts';
 
 const lookEveryMs = 2;
 
-/** Begins `begin` so many times a second, with at most `most` of them at a time. Returns how many were begun. */
+/** Calls `begin` at the given rate, with at most `max` calls in flight. Returns the number of calls. */
 async function atRate(perSecond: number, seconds: number, max: number, begin: () => Promise<void>): Promise<number> {
   const startedAt = performance.now();
   let [begun, running] = [0, 0];
@@ -52,7 +52,7 @@ export async function authenticateOften(
   return begun / seconds;
 }
 
-/** Nothing, the start of a ClientHello, the head of a record that never comes, a record of no known kind, and HTTP. */
+/** No data, a partial ClientHello, an incomplete TLS record, a record of an unknown type, and HTTP. */
 const beginnings = [
   Buffer.alloc(0),
   Buffer.from('160301020001000201fc0303', 'hex'),
@@ -62,14 +62,14 @@ const beginnings = [
 ];
 const timeoutMs = 700;
 
-/** Returns the connections a second that were made. */
+/** Returns the achieved rate of connections per second. */
 export async function neverFinish(port: number, perSecond: number, seconds: number): Promise<number> {
   let next = 0;
   const begun = await atRate(perSecond, seconds, 4000, async () => {
     const beginning = beginnings[next++ % beginnings.length]!;
     const socket = connect({ host: '127.0.0.1', port });
     const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()));
-    // The broker may close the connection at any moment, and that is what it should do.
+    // The broker is expected to close the connection, and may do so at any time.
     socket.on('error', () => socket.destroy());
     socket.once('connect', () => socket.write(beginning));
     const timer = setTimeout(() => socket.destroy(), timeoutMs);

@@ -4,11 +4,11 @@ import type { Options } from '../options.ts';
 import { logRoot, type NodeFiles, writeNodeFiles } from '../peer/node-properties.ts';
 
 export interface SecureFiles extends NodeFiles {
-  /** Of the listener that uses TLS; `port` does not. */
+  /** The port of the TLS listener. `port` is plaintext. */
   readonly securePort: number;
 }
 
-/** The files of a node with a listener for encrypted connections beside its open one. */
+/** Writes the files for a node with both a TLS listener and a plaintext listener. */
 export async function writeSecureFiles(
   options: Options,
   certificates: TrialCertificates,

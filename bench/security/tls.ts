@@ -1,4 +1,4 @@
-/** Records from and to kcat over TLS, at Millrace and Apache Kafka in turn. */
+/** Produces and consumes with kcat over TLS, alternating between Millrace and Apache Kafka. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';

@@ -44,7 +44,7 @@ async function startAndReport(options: ShardsOptions): Promise<void> {
     for (const column of options.columns) {
       const side = await startSide(column, options.suite);
       sides.push(side);
-      // Once it serves a partition, its start is complete and no timeout of the start can expire.
+      // Once the broker serves a partition, startup is complete and no startup timeout can expire.
       await withTopic(side, 1, async () => {});
       side.suspend();
     }

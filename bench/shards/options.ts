@@ -1,4 +1,4 @@
-/** What `npm run bench -- shards …` takes. */
+/** The options of `npm run bench -- shards …`. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { type Options, readCount, readOptions, usualWarmSeconds, wordsOf } from '../options.ts';
 import { type Column, defaultColumns, parseColumns } from './columns.ts';

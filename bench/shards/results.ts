@@ -1,4 +1,4 @@
-/** The lines of JSON of one row: one for each column of Millrace, with Apache Kafka's rounds as its peer. */
+/** Builds a row's JSON lines: one per Millrace column, with Apache Kafka's rounds as the peer. */
 
 import type { BenchReport } from '../../cli/millrace/bench/results/report.ts';
 import { warmUpWarnings } from '../../cli/millrace/bench/scenarios/rounds.ts';

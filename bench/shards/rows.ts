@@ -48,7 +48,7 @@ export const rounds: Readonly<Record<RowName, (side: Side, options: RoundOptions
   'rest-after': restRound,
 };
 
-/** `factor` converts CPU seconds to the unit. The main thread of a JVM does no work, so only Millrace has threads. */
+/** `factor` converts CPU seconds to the unit. A JVM's main thread is idle, so only Millrace gets per-thread figures. */
 function cpuFigures(side: Side, usage: CpuUsage, unit: string, factor: number): Figures {
   const total = { [`broker CPU ${unit}`]: usage.total * factor };
   if (side.column.name === 'peer') return total;
@@ -109,7 +109,7 @@ function produce(side: Side, shape: BatchShape, batches: number, rate: number, s
   });
 }
 
-/** kcat reads the whole topic, again and again until the time is over. */
+/** kcat reads the whole topic repeatedly until the time is up. */
 function kcatRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
   return withTopic(side, partitions, async (topic) => {
     const batch = await batchOf(fullBatch, 0);

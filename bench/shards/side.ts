@@ -15,7 +15,7 @@ export interface Side {
   /** Takes the broker off the CPUs, so that it cannot disturb the one that is measured. */
   suspend(): void;
   resume(): Promise<void>;
-  /** Deletes a topic, and waits until its files are gone where the log directory is known. */
+  /** Deletes a topic and, if the log directory is known, waits until its files are gone. */
   deleteTopic(topic: Topic): Promise<void>;
   stop(): Promise<void>;
 }

@@ -24,7 +24,7 @@ export function monitorCpu(pid: number): () => CpuUsage {
   return () => usageBetween(before, sampleCpu(pid), pid, roundingSeconds);
 }
 
-/** Call it before a load. The returned function gives how often the threads have been put on a CPU since then. */
+/** Call this before a load. The returned function reports how often the threads have been scheduled since then. */
 export function monitorWakeUps(pid: number): () => number {
   const before = readSchedstat(pid, 2);
   return () => [...readSchedstat(pid, 2)].reduce((sum, [id, count]) => sum + count - (before.get(id) ?? 0), 0);

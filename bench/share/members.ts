@@ -1,4 +1,4 @@
-/** Members of a share group for a load. They acknowledge what a broker says it has locked, and decode no record. */
+/** Share group members for load tests. They acknowledge the acquired ranges without decoding any records. */
 import type { KnownBroker } from '../../client/broker.ts';
 import { KnownCluster } from '../../client/cluster.ts';
 import type { ClientConnections } from '../../client/connections.ts';
@@ -11,15 +11,15 @@ import type { Topic } from '../load/topic.ts';
 
 export interface LockLimit {
   readonly maxRecords: number;
-  /** `record_limit` in place of `batch_optimized`. */
+  /** Uses `record_limit` instead of `batch_optimized`. */
   readonly isStrict: boolean;
 }
 
 const fetchWaitMs = 500;
-/** So many members join, or connect, at a time. */
+/** The number of members that join or connect concurrently. */
 const membersAtOnce = 50;
 
-/** A member that reads the only partition of a topic. Any error of a broker ends the run. */
+/** A member that reads a single-partition topic. Any broker error aborts the run. */
 export class LoadMember {
   private readonly member: ShareMember;
   private readonly connections: ClientConnections;
@@ -45,19 +45,19 @@ export class LoadMember {
     this.broker = await this.connections.to({ host: '127.0.0.1', port });
   }
 
-  /** Resolves when the group has given the member the partition. */
+  /** Resolves when the member has been assigned the partition. */
   ready(): Promise<void> {
     return this.assigned.promise;
   }
 
-  /** Opens the session. Returns how many records that has used up. */
+  /** Opens the share session. Returns the number of records consumed in doing so. */
   async open(): Promise<number> {
     const count = await this.fetch({ maxRecords: 1, isStrict: true });
     await this.accept();
     return count;
   }
 
-  /** Accepts what it holds and locks more, with one request. Returns how many records it has now. */
+  /** Accepts the acquired records and acquires more in the same request. Returns the number acquired. */
   async fetch({ maxRecords, isStrict }: LockLimit): Promise<number> {
     const limits = { maxWaitMs: fetchWaitMs, minBytes: 1, maxBytes: 1024 * 1024, maxRecords, batchSize: maxRecords };
     const response = await this.broker.call(apiKey.ShareFetch, {
@@ -74,7 +74,7 @@ export class LoadMember {
     return this.locked.reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset - firstOffset) + 1, 0);
   }
 
-  /** Accepts what it holds, and waits until the broker has stored that. */
+  /** Accepts the acquired records, and waits until the broker has persisted the acknowledgement. */
   async accept(): Promise<void> {
     if (this.locked.length === 0) return;
     const response = await this.broker.call(apiKey.ShareAcknowledge, this.nextRequest());
@@ -96,7 +96,7 @@ export class LoadMember {
   }
 }
 
-/** Does `work` with members that all have the partition, and lets them leave. */
+/** Runs `work` once every member has been assigned the partition. The members then leave the group. */
 export async function withMembers<T>(
   { port, group, topic, count }: { port: number; group: string; topic: Topic; count: number },
   work: (members: readonly LoadMember[]) => Promise<T>,

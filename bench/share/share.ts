@@ -1,4 +1,4 @@
-/** What a queue costs: records a second through a share group, the time from lock to acknowledgement, and fairness. */
+/** Share group benchmarks: throughput, the time from acquisition to acknowledgement, and fairness. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
@@ -23,18 +23,18 @@ interface ShareRound {
   readonly topic: Topic;
   /** How many records wait in the topic. */
   readonly backlog: number;
-  /** Microseconds that the broker has worked since the round began. */
+  /** The broker's CPU time since the round began, in microseconds. */
   readonly cpuUs: () => number;
 }
 
 interface ShareLoad extends LockLimit {
   readonly members: number;
-  /** Of the records that wait before a round begins; `--max-gb` may lower it. */
+  /** The size of the backlog at the start of a round. `--max-gb` may lower it. */
   readonly backlogGb: number;
   readonly measure: (round: ShareRound) => Promise<Figures>;
 }
 
-/** All on one partition: that is what share groups add to consumer groups. */
+/** All members read one partition, because that is what sets share groups apart from consumer groups. */
 export const shareLoads = {
   share: { members: 4, maxRecords: 500, isStrict: false, backlogGb: 1, measure: drain },
   'share-10': { members: 32, maxRecords: 10, isStrict: true, backlogGb: 0.3, measure: drain },
@@ -86,7 +86,7 @@ async function fill(port: number, gb: number): Promise<{ readonly topic: Topic; 
   return { topic, backlog: batches * batch.records };
 }
 
-/** Each member accepts its records with its next fetch, until the time is over or `most` records are locked. */
+/** Each member accepts its records with its next fetch, until the time is up or `max` records have been acquired. */
 async function consume({ members, limit, options, cpuUs }: ShareRound, max: number): Promise<Figures> {
   const startMs = performance.now();
   const endMs = startMs + options.seconds * 1000;
@@ -96,7 +96,7 @@ async function consume({ members, limit, options, cpuUs }: ShareRound, max: numb
     while (total < max && performance.now() < endMs) {
       const count = await member.fetch(limit);
       const nowMs = performance.now();
-      // What comes after the end is what others have left behind, and says nothing of fairness.
+      // Records that arrive after the end were left over by other members, so they do not indicate fairness.
       if (count === 0 || nowMs > endMs) continue;
       longestWaitMs = Math.max(longestWaitMs, nowMs - servedMs);
       own += count;
@@ -120,7 +120,7 @@ function drain(round: ShareRound): Promise<Figures> {
   return consume(round, round.backlog);
 }
 
-/** Records come one by one at `--rate`, so nearly all members wait at any time. */
+/** Records arrive one at a time at `--rate`, so almost all members are waiting at any moment. */
 async function waitForWork(round: ShareRound): Promise<Figures> {
   const { client, topic, options } = round;
   await using producer = client.producer({ acks: 1 });
@@ -137,8 +137,8 @@ async function waitForWork(round: ShareRound): Promise<Figures> {
 }
 
 /**
- * Members lock `--rate` records a second and accept them at once. A time lasts from the fetch until the response to the
- * acknowledgement; if the one before has held a fetch up, from when it was due.
+ * Members acquire `--rate` records per second and accept them immediately. Latency runs from the fetch to the
+ * acknowledgement's response. A fetch that was delayed by the previous one is timed from its scheduled start.
  */
 async function lockAndAccept({ members, limit, options, backlog, cpuUs }: ShareRound): Promise<Figures> {
   const total = Math.floor(Math.min(options.seconds * options.rate, backlog) / limit.maxRecords);

@@ -1,4 +1,4 @@
-/** The sink: a broker of C that stores nothing. See sink.c. */
+/** The sink is a stub broker in C that stores nothing. See sink.c. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -9,7 +9,9 @@ import { compile } from '../compile.ts';
 import { type FrameSet, writeNumbered } from '../load/frames.ts';
 import { collect, type Target, target } from '../target.ts';
 
-/** With `storedIn`, the sink writes everything that it reads to files there. They grow without end, or are reused. */
+/**
+ * With `storedIn`, the sink writes all input to files there. They keep growing if `isEndless`, and are reused if not.
+ */
 export async function startSink(frames: FrameSet, storedIn: string | null = null, isEndless = true): Promise<Target> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-sink-'));
   const responses = join(directory, 'responses');

@@ -1,4 +1,4 @@
-/** A soak as an SVG picture: a small chart for each series, with the restarts as ticks below it. */
+/** Renders a soak test as SVG: a small chart per series, with ticks below it for the restarts. */
 import { show } from '../../cli/millrace/bench/results/figures.ts';
 import { type Markup, markup } from '../../cli/millrace/bench/results/markup.ts';
 import { colors, picture } from '../../cli/millrace/bench/results/picture.ts';

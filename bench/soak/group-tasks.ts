@@ -1,4 +1,4 @@
-/** The chores of a soak with groups. Each visit has a group of a new name; every fifth member goes without leaving. */
+/** The soak test's group tasks. Each visit uses a new group, and every fifth member disconnects without leaving. */
 import { subscriptionBytes } from '../../client/consumer-protocol.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -57,7 +57,7 @@ export async function streamsGroup(visitor: Visitor, turn: number): Promise<void
   if (leaves(turn)) await visitor.ask(node, apiKey.StreamsGroupHeartbeat, 0, { ...member, memberEpoch: -1 });
 }
 
-/** Every other visit is to the group `queue`, which lasts. */
+/** Every other visit uses the long-lived group `queue`. */
 export async function shareGroup(visitor: Visitor, turn: number): Promise<void> {
   await deleteEmptyShareGroups(visitor);
   const member = { groupId: turn % 2 === 0 ? 'queue' : visitor.name, memberId: `member-${turn}` };
@@ -90,7 +90,7 @@ export async function shareGroup(visitor: Visitor, turn: number): Promise<void> 
   await visitor.ask(node, apiKey.ShareGroupHeartbeat, 1, { ...member, memberEpoch: -1 });
 }
 
-/** Share groups never expire, in Apache Kafka either: an administrator deletes them. */
+/** As in Apache Kafka, share groups never expire, so an administrator has to delete them. */
 async function deleteEmptyShareGroups(visitor: Visitor): Promise<void> {
   for (const node of nodeIds) {
     const { groups } = await visitor.ask(node, apiKey.ListGroups, 5, {

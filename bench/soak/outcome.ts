@@ -1,4 +1,4 @@
-/** What a soak leaves: a chart, its samples, and a verdict. */
+/** The output of a soak test: a chart, the samples and a verdict. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describeMachine } from '../../cli/millrace/bench/cluster/process-stats.ts';
@@ -18,7 +18,7 @@ export function saverOf(out: string, title: string): (timeline: Timeline) => voi
   };
 }
 
-/** Prints the judgement, and sets the exit status. */
+/** Prints the verdict and sets the exit status. */
 export function judge(timeline: Timeline): void {
   process.stdout.write(`${summaryOf(timeline)}\nVerdict: ${verdictOf(timeline)}.\n`);
   if (complaintsOf(timeline).length > 0) process.exitCode = 1;

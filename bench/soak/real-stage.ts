@@ -27,7 +27,7 @@ export class RealStage implements Stage, AsyncDisposable {
     this.tier = tier;
   }
 
-  /** Logs and tier lie in `root`. */
+  /** The logs and the tier are stored under `root`. */
   static async start(root: string, more: Readonly<Record<string, string>>): Promise<RealStage> {
     const tier = join(root, 'tier');
     mkdirSync(tier);
@@ -60,7 +60,7 @@ export class RealStage implements Stage, AsyncDisposable {
     await this.cluster.startNode(node);
   }
 
-  /** Throws if the lasting node has ended. */
+  /** Throws if the node that is never restarted has exited. */
   gauges(): Record<string, number> {
     const { pid } = this.cluster.targetOf(lastingNode);
     const [before, now] = [this.last, { atMs: performance.now(), cpuSeconds: cpuSeconds(pid) }];
@@ -87,7 +87,7 @@ function pending(error: unknown): null {
   throw error;
 }
 
-/** Files and directories may go while they are counted. */
+/** Files and directories may be deleted during the scan. */
 function sizesIn(path: string): number[] {
   try {
     const found = statSync(path);

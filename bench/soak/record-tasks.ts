@@ -1,4 +1,4 @@
-/** The chores of a soak that write and read records. Each is one short visit of a client that is never seen again. */
+/** The soak test's produce and consume tasks. Each is a short visit by a client that never returns. */
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
@@ -10,7 +10,7 @@ const timeoutMs = 5000;
 const value = new Uint8Array(200).fill(120);
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** The topics that last, with their keys. */
+/** The long-lived topics and their configs. */
 export function lastingTopics(beatMs: number): Record<string, Record<string, string>> {
   const kept = { 'retention.ms': String(keptBeats * beatMs) };
   return {
@@ -40,7 +40,7 @@ interface Writer {
   readonly transactionalId?: string | null;
 }
 
-/** Returns the offset of the first record. A writer with an id writes only once. */
+/** Returns the offset of the first record. A writer with a producer ID writes only once. */
 export async function write(
   visitor: Visitor,
   { topic, partition, leader }: Place,
@@ -66,7 +66,7 @@ export async function write(
   return result.baseOffset;
 }
 
-/** Waits for committed records from an offset on. It opens a fetch session, and abandons it. */
+/** Waits for committed records at `fetchOffset`. Opens a fetch session and abandons it. */
 async function read(visitor: Visitor, { topic, partition, leader }: Place, fetchOffset: bigint): Promise<void> {
   const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 65_536 }] }];
   const request = { replicaId: -1, maxWaitMs: 500, minBytes: 1, isolationLevel: 1, sessionEpoch: 0, topics };
@@ -89,7 +89,7 @@ export async function idempotentProducer(visitor: Visitor, turn: number): Promis
   await read(visitor, place, await write(visitor, place, [{}, {}], await newWriter(visitor, place.leader, null)));
 }
 
-/** Most are committed, some are aborted, and a few are left to time out. */
+/** Most transactions commit, some abort, and a few are left to time out. */
 export async function transaction(visitor: Visitor, turn: number): Promise<void> {
   const node = await visitor.coordinator('transaction', visitor.name);
   const writer = { ...(await newWriter(visitor, node, visitor.name)), transactionalId: visitor.name };
@@ -99,7 +99,7 @@ export async function transaction(visitor: Visitor, turn: number): Promise<void>
   expectNoError('EndTxn', response.errorCode);
 }
 
-/** Some keys are written again and again; others come once and are deleted. */
+/** Some keys are overwritten repeatedly. Others are written once and then deleted. */
 export async function compaction(visitor: Visitor, turn: number): Promise<void> {
   const again = Array.from({ length: 10 }, (_, index) => ({ key: `key-${(turn + index) % 30}` }));
   const once = [{ key: visitor.name }, { key: visitor.name, isTombstone: true }];
@@ -114,7 +114,7 @@ export async function delayedRecord(visitor: Visitor): Promise<void> {
   await read(visitor, place, offset + 2n);
 }
 
-/** Writes, and reads a record that is old enough to be in the tier alone. */
+/** Produces records, and reads one that is old enough to exist only in remote storage. */
 export async function tier(visitor: Visitor): Promise<void> {
   const place = await visitor.place('tiered');
   await write(visitor, place, [{}, {}, {}]);
@@ -126,7 +126,7 @@ export async function tier(visitor: Visitor): Promise<void> {
   await read(visitor, place, found.offset);
 }
 
-/** Makes a topic and uses it. Deletes those of earlier visits, every other of which is tiered. */
+/** Creates and uses a topic, and deletes the topics of earlier visits. Every other topic is tiered. */
 export async function temporaryTopic(visitor: Visitor, turn: number): Promise<void> {
   const all = await visitor.ask(lastingNode, apiKey.Metadata, 12, { topics: null });
   const topics = all.topics.filter(({ name }) => name?.startsWith('topic-')).map(({ name }) => ({ name }));
@@ -136,7 +136,7 @@ export async function temporaryTopic(visitor: Visitor, turn: number): Promise<vo
   }
   await createTopic(visitor, visitor.name, turn % 2 === 0 ? {} : lastingTopics(visitor.stage.beatMs).tiered);
   const place = await visitor.place(visitor.name);
-  // The leader may hear of the topic later than the node that was asked.
+  // The leader may learn of the topic later than the node that handled the request.
   const notYet = (error: unknown): undefined => {
     if (!(error instanceof RetriableFailure)) throw error;
   };

@@ -1,4 +1,4 @@
-/** The scenario of a soak: tasks at a steady rate, a restart now and then, and samples of all that could grow. */
+/** The soak test scenario: tasks at a steady rate, periodic restarts, and samples of everything that could grow. */
 
 import { spread } from '../../cli/millrace/bench/results/figures.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
@@ -7,7 +7,7 @@ import * as records from './record-tasks.ts';
 import { lastingNode, nodeIds, type Stage } from './stage.ts';
 import { expectNoError, type Place, RetriableFailure, Visitor } from './visitor.ts';
 
-/** Each with the beats from one visit to the next. */
+/** Each task with its interval in beats. */
 const tasks: Readonly<Record<string, readonly [number, (visitor: Visitor, turn: number) => Promise<void>]>> = {
   producer: [4, records.idempotentProducer],
   transaction: [4, records.transaction],
@@ -34,7 +34,7 @@ export interface Timeline {
   readonly beatMs: number;
   readonly samples: { readonly atMs: number; readonly values: Readonly<Record<string, number>> }[];
   readonly restartsAtMs: number[];
-  /** By chore. */
+  /** Keyed by task name. */
   readonly tallies: Record<string, Tally>;
 }
 
@@ -74,7 +74,7 @@ export class Soak {
     ]);
   }
 
-  /** A turn that is late is not made up for. */
+  /** Missed runs are skipped rather than caught up. */
   private async repeat(name: string, beats: number, act: (turn: number) => Promise<void>): Promise<void> {
     const { stage } = this;
     const gapMs = beats * stage.beatMs;
@@ -85,7 +85,7 @@ export class Soak {
     }
   }
 
-  /** True if it went well. */
+  /** Returns true on success. */
   private async attempt(name: string, act: () => Promise<void>): Promise<true | undefined> {
     this.timeline.tallies[name] ??= { done: 0, failed: 0, lastSetback: '' };
     const tally = this.timeline.tallies[name];
@@ -107,7 +107,7 @@ export class Soak {
     return this.repeat('steady', 1 / steadyWritesPerBeat, async (turn) => {
       const partition = turn % nodeIds.length;
       const place = places.get(partition) ?? (await visitor.place('events', partition));
-      // A place that fails is looked up again.
+      // If the write fails, the leader is looked up again.
       places.delete(partition);
       const sentMs = this.stage.monotonicMs();
       await records.write(visitor, place, [{}, {}, {}, {}, {}]);
@@ -116,7 +116,7 @@ export class Soak {
     });
   }
 
-  /** Nodes 2 and 3 take turns: each is stopped, and the next time killed. */
+  /** Restarts nodes 2 and 3 in turn, alternating between a clean shutdown and a kill for each. */
   private restart(turn: number): Promise<void> {
     this.timeline.restartsAtMs.push(this.stage.monotonicMs() - this.startedMs);
     return this.stage.restart(2 + (turn % 2), turn % 4 >= 2);

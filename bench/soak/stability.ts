@@ -1,4 +1,4 @@
-/** The judgement of a soak: whether each series stays stable, and whether the tasks were done. */
+/** Evaluates a soak test: whether each series stayed stable, and whether the tasks succeeded. */
 import { show, spread } from '../../cli/millrace/bench/results/figures.ts';
 import type { Timeline } from './soak.ts';
 import { keptBeats } from './stage.ts';
@@ -6,7 +6,7 @@ import { keptBeats } from './stage.ts';
 export interface Series {
   readonly name: string;
   readonly points: readonly (readonly [atMs: number, value: number])[];
-  /** Medians of the second and of the last quarter of the run. In the first one, caches and logs fill. */
+  /** The medians of the run's second and last quarters. Caches and logs are still filling in the first quarter. */
   readonly early: number;
   readonly late: number;
   readonly isStable: boolean;
@@ -18,8 +18,8 @@ export const minBeats = 12 * keptBeats;
 const maxFailedShare = 0.1;
 
 /**
- * By the end of a series' name: the factor and the amount by which it may rise. A series that grows steadily from
- * nothing rises 2.3 times. Times depend on what else the machine does.
+ * The allowed growth, as a factor and an amount, by the suffix of the series name. Linear growth from zero gives a
+ * factor of 2.3. Timings also depend on other load on the machine.
  */
 const allowances: readonly (readonly [ending: string, factor: number, amount: number])[] = [
   [', MB', 1.1, 0],
@@ -38,7 +38,7 @@ export function seriesOf({ samples }: Pick<Timeline, 'samples'>): Series[] {
       return spread(within.map(([, value]) => value));
     });
     const [, factor, amount] = allowances.find(([ending]) => name.endsWith(ending))!;
-    // A size that rises and falls in long waves is stable as long as it stays within them.
+    // A value that oscillates slowly counts as stable while it stays within its earlier range.
     const isStable = late.median <= Math.max(factor * early.median + amount, early.high);
     return { name, points, early: early.median, late: late.median, isStable };
   });
@@ -67,7 +67,7 @@ export function verdictOf(timeline: Timeline): string {
   return complaintsOf(timeline).join('; ') || allWell;
 }
 
-/** The series and the chores, for people. */
+/** A human-readable summary of the series and tasks. */
 export function summaryOf(timeline: Timeline): string {
   const row = (name: string, first: string, second: string, note = ''): string =>
     `${name.padEnd(36)}${first.padStart(14)}${second.padStart(14)}  ${note}`.trimEnd();

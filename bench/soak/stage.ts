@@ -1,7 +1,7 @@
-/** What a soak runs on: three real nodes, or three in the simulator. The load and the judgement are the same for both. */
+/** The cluster of a soak test: three real or simulated nodes. Both kinds get the same load and evaluation. */
 import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
 
-/** Node 1 is never restarted, so what leaks adds up there. */
+/** Node 1 is never restarted, so leaks accumulate there. */
 export const nodeIds = [1, 2, 3] as const;
 export const lastingNode = 1;
 
@@ -20,23 +20,23 @@ export interface Link {
 export interface Stage {
   /** The unit of the load's rate and of all retention times. */
   readonly beatMs: number;
-  /** Its nodes understand regular expressions. */
+  /** Whether the nodes support regular expressions. */
   readonly hasPatterns: boolean;
   /** The brokers' wall clock. */
   wallMs(): number;
   monotonicMs(): number;
   sleep(ms: number): Promise<void>;
   link(clientId: string): Promise<Link>;
-  /** Ends a node, in order or as kill -9 does, and starts it again. */
+  /** Restarts a node after either a clean shutdown or the equivalent of kill -9. */
   restart(node: number, isKilled: boolean): Promise<void>;
-  /** What no request tells, such as memory and descriptors, by the names of their series. */
+  /** Values that no request exposes, such as memory and file descriptors, keyed by series name. */
   gauges(): Record<string, number>;
 }
 
-/** Everything that the load leaves behind expires after so many beats. */
+/** Everything that the load leaves behind expires after this many beats. */
 export const keptBeats = 60;
 
-/** Brokers that keep little, so that a short run sees many rounds of retention, compaction and expiry. */
+/** Configures short retention, so that even a short run sees many cycles of deletion, compaction and expiry. */
 export function soakProperties(beatMs: number): Record<string, string> {
   const beats = (count: number): string => String(count * beatMs);
   const internal = ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'];

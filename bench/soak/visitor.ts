@@ -25,7 +25,7 @@ export interface Place {
 const maxAttempts = 20;
 const tryAgainMs = 500;
 
-/** All its calls throw RetriableFailure. */
+/** Every method throws RetriableFailure on failure. */
 export class Visitor implements AsyncDisposable {
   readonly stage: Stage;
   readonly name: string;
@@ -62,7 +62,7 @@ export class Visitor implements AsyncDisposable {
     throw new RetriableFailure(`no ${what} after ${maxAttempts} tries`);
   }
 
-  /** The partitions of a topic take turns by `turn`. */
+  /** `turn` selects one of the topic's partitions, round-robin. */
   place(topic: string, turn = 0): Promise<Place> {
     return this.until(`leader of ${topic}`, async () => {
       const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };

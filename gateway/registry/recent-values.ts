@@ -3,10 +3,10 @@ interface Kept<Value> {
   readonly size: number;
 }
 
-/** The values that were used last, by key, up to a total size. */
+/** An LRU cache with a total size limit. */
 export class RecentValues<Value> {
   readonly #maxSize: number;
-  /** The one that was used last is at the end. */
+  /** Ordered from least to most recently used. */
   readonly #kept = new Map<string, Kept<Value>>();
   #size = 0;
 

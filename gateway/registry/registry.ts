@@ -13,7 +13,7 @@ import { defaultContext, normalSubject, splitSubject, startsWith, subjectIn } fr
 import type { SchemaTags } from './tags/entity.ts';
 import type { Config, Mode, SchemaContent, SchemaVersion } from './types.ts';
 
-/** Which versions and subjects to include: all but softly deleted ones, these as well, or only these. */
+/** Whether soft-deleted versions and subjects are excluded, included or the only ones returned. */
 export type Deleted = 'without' | 'with' | 'only';
 
 /** The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. */
@@ -26,7 +26,7 @@ export class Registry {
   private readonly newVersions: NewVersions;
   private readonly deletions: Deletions;
 
-  /** `longWork`: carries out tasks that would hold this thread for long. */
+  /** `longWork` runs tasks that would block this thread. */
   constructor(state: RegistryState, log: SchemaLog, longWork: LongWork) {
     this.state = state;
     this.settings = new Settings(state);
@@ -37,7 +37,7 @@ export class Registry {
     this.deletions = new Deletions(state, this.settings);
   }
 
-  /** Subjects whose names begin with the prefix. `:*:` at its beginning stands for all contexts. */
+  /** The subjects that start with the prefix. A leading `:*:` matches all contexts. */
   subjects(prefix: string, deleted: Deleted): string[] {
     return this.state.subjects
       .filter(startsWith(prefix))
@@ -57,7 +57,7 @@ export class Registry {
     return found;
   }
 
-  /** The newest one is never a deleted one. Throws HttpError. */
+  /** `latest` never resolves to a deleted version. Throws HttpError. */
   version(subject: string, wanted: number | 'latest', deleted: Deleted = 'without'): SchemaVersion {
     const isWanted = (each: SchemaVersion): boolean =>
       wanted === 'latest' ? !each.deleted : each.version === wanted && (deleted === 'with' || !each.deleted);
@@ -96,14 +96,14 @@ export class Registry {
     const isNormalized = normalize || config.normalize === true;
     const found = this.known.among(versions, subject, [content, registered], isNormalized);
     if (found !== undefined || content.schemaType !== 'PROTOBUF' || !isCompiled(content.schema)) return found;
-    // Confluent's registry stores compiled files without the options of one's own.
+    // Confluent's registry stores descriptors without custom options.
     const [schema] = this.schemas.formatted([{ ...content, subject }], 'ignore_extensions');
     return this.known.among(versions, subject, [{ ...content, schema: schema! }], isNormalized);
   }
 
   /**
-   * Throws HttpError. The decision may need results that take long to compute. It is then given up, and made again with
-   * the results (`Schemas.complete`): others can register meanwhile.
+   * If the decision needs a slow computation, it is abandoned and retried with the result (`Schemas.complete`), so that
+   * other registrations can proceed. Throws HttpError.
    */
   async register(subject: string, registration: Registration): Promise<SchemaVersion> {
     const decide = () => this.newVersions.decide(subject, registration);
@@ -113,7 +113,10 @@ export class Registry {
     return stored?.id === decided.id ? stored : decided;
   }
 
-  /** Why the schema may not follow these versions, by the subject's settings. Throws HttpError for an invalid schema. */
+  /**
+   * The reasons why the schema is incompatible with these versions under the subject's settings. Throws HttpError for
+   * an invalid schema.
+   */
   incompatibilities(
     subject: string,
     content: SchemaContent,
@@ -137,17 +140,17 @@ export class Registry {
     return this.log.write(() => this.deletions.context(context));
   }
 
-  /** Returns the new settings, or those that were taken back. Throws HttpError. */
+  /** Returns the new settings, or the removed ones. Throws HttpError. */
   setConfig(scope: string, changes: ConfigChanges | null): Promise<Config> {
     return this.log.write(() => (changes === null ? this.settings.reset(scope) : this.settings.change(scope, changes)));
   }
 
-  /** `isForced`: also if there are schemas that an import may contradict. Throws HttpError. */
+  /** `isForced` allows the change even if an import could conflict with existing schemas. Throws HttpError. */
   setMode(scope: string, mode: Mode | null, isForced: boolean): Promise<void> {
     return this.log.write(() => this.settings.changeMode(scope, mode, isForced));
   }
 
-  /** Returns the earlier mode. `isForAll`: also those of the subjects in a context. Throws HttpError. */
+  /** Returns the previous mode. `isForAll` also resets the subjects in a context. Throws HttpError. */
   resetMode(scope: string, isForAll: boolean): Promise<Mode | undefined> {
     return this.log.write(() => this.settings.resetMode(scope, isForAll));
   }
@@ -176,7 +179,7 @@ export class Registry {
     return this.schemas.parsed(stored);
   }
 
-  /** The schema's text in a form that a client asks for. */
+  /** The schema's text in the requested format. */
   async formatted(stored: SchemaVersion, format: string | undefined): Promise<string> {
     if (format === undefined || format === '') return stored.schema;
     return this.schemas.complete(() => this.schemas.formatted([stored], format)[0]!);
@@ -188,7 +191,7 @@ export class Registry {
     return wanted.includes('*') ? all : all.filter(({ tags }) => tags.some((tag) => wanted.includes(tag)));
   }
 
-  /** The subject, and then those with its name in other contexts: some clients do not know contexts. */
+  /** Yields the subject, then its namesakes in other contexts, for clients without context support. */
   private *placesOf(subject: string): Generator<string, void, void> {
     yield normalSubject(subject);
     const { context, name } = splitSubject(subject);

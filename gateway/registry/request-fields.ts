@@ -12,7 +12,7 @@ export const tagsShape = listOf(
   openObject({ schemaEntity: openObject({ entityPath: text, entityType: oneOf(...entityTypes) }), tags: listOf(text) }),
 );
 
-/** The body of requests that bring a schema. */
+/** The body of requests that contain a schema. */
 export const schemaShape = openObject({
   schema: optional(text),
   schemaType: optional(text),
@@ -28,13 +28,13 @@ export const schemaShape = openObject({
 
 export type SchemaFields = ValueOf<typeof schemaShape>;
 
-/** The schema in a request to register it. Throws HttpError for invalid fields. */
+/** Parses a registration request. Throws HttpError for invalid fields. */
 export function registrationOf(
   fields: SchemaFields,
   { normalize = false, force = false }: { readonly normalize?: boolean; readonly force?: boolean } = {},
 ): Registration {
   const tagEdits = tagEditsOf(fields.schemaTagsToAdd, fields.schemaTagsToRemove);
-  // As in Confluent's registry, a version that edits tags notes its number.
+  // As in Confluent's registry, a version that edits tags stores its number in its metadata.
   const { id = -1, version = tagEdits === undefined ? 0 : -1 } = fields;
   if (version < -1) throw refused.invalidVersion(`${version}`);
   // Clients send 0 and -1 for no id.
@@ -49,7 +49,7 @@ export function registrationOf(
   };
 }
 
-/** The schema in a request to look it up or to compare it. Throws HttpError for invalid fields. */
+/** Parses a lookup or compatibility request. Throws HttpError for invalid fields. */
 export function soughtSchema(fields: SchemaFields): SchemaContent {
   if (tagEditsOf(fields.schemaTagsToAdd, fields.schemaTagsToRemove) !== undefined)
     throw refused.notPermitted('Tags can be edited only when a schema is registered');

@@ -1,6 +1,6 @@
 import type { SchemaContent } from './types.ts';
 
-/** Names that a schema's fields must not have, where the settings ask for it: later versions may need them. */
+/** The metadata property that reserves field names for later versions. It is enforced only if configured. */
 const property = 'confluent:reserved';
 
 export function reservedIn({ metadata }: SchemaContent): string[] {
@@ -11,7 +11,7 @@ export function reservedIn({ metadata }: SchemaContent): string[] {
     .filter((name) => name !== '');
 }
 
-/** Reasons against a schema that no longer reserves what the one before did. */
+/** Reports reserved names that the previous schema had and this one drops. */
 export function lostReservations(before: SchemaContent | undefined, reserved: readonly string[]): string[] {
   const lost = before === undefined ? [] : reservedIn(before).filter((name) => !reserved.includes(name));
   return lost.map(

@@ -7,7 +7,7 @@ import type { SchemaVersion } from './types.ts';
 
 export const registryContentType = 'application/vnd.schemaregistry.v1+json';
 
-/** Parameters that several routes have. */
+/** Query parameters shared by several routes. */
 export const deletedFlags = { deleted: 'boolean', deletedOnly: 'boolean' } as const;
 export const pages = { offset: 'integer', limit: 'integer' } as const;
 export const formats = { format: 'string', referenceFormat: 'string' } as const;
@@ -42,7 +42,7 @@ export function subjectOf(call: Call<unknown>, registry: Registry): string {
   return registry.settings.realSubject(normalSubject(call.part('subject')));
 }
 
-/** The version in the path. -1 also stands for the newest one. Throws HttpError. */
+/** Parses the version in the path. -1 means the latest. Throws HttpError. */
 export function versionOf(call: Call<unknown>): number | 'latest' {
   const text = call.part('version').trim();
   if (text.toLowerCase() === 'latest' || text === '-1') return 'latest';

@@ -1,4 +1,7 @@
-/** A last zero after the point, an exponent, or more digits than JavaScript's numbers have. Texts may look the same. */
+/**
+ * Matches a trailing fractional zero, an exponent, or more digits than a double holds. It may also match inside
+ * strings.
+ */
 const changed = /\d\.\d*0(?!\d)|\d[eE]|\d{16}/;
 
 /**

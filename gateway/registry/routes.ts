@@ -20,7 +20,7 @@ import { settingsRoutes } from './settings-routes.ts';
 import { tagRoute } from './tag-route.ts';
 import type { SchemaVersion } from './types.ts';
 
-/** `registry` resolves when it has read everything that was written before. */
+/** `registry` resolves once it has caught up with all earlier writes. */
 export function registryRoutes(registry: () => Promise<Registry>): Route[] {
   const routes = [
     ...subjectRoutes(registry),
@@ -164,7 +164,7 @@ function registrationRoute(registry: () => Promise<Registry>): Route {
       const known = await registry();
       const stored = await known.register(subjectOf(call, known), wanted);
       const { subject: _, ...response } = await described(known, stored, call);
-      // Clients that send a compiled file also expect one in the response.
+      // Clients that send a descriptor also expect one in the response.
       const isEdited =
         wanted.tagEdits !== undefined ||
         (wanted.propagatesTags === true && (await known.tagged(stored, ['*'])).length > 0);

@@ -21,7 +21,7 @@ const ofRule = {
   disabled: isFlag,
 };
 
-/** The digest of a schema is made from these fields, so they must have their types. Throws HttpError. */
+/** Validates the field types, because the schema's digest is computed from them. Throws HttpError. */
 export function metadataOf(value: unknown, name = 'metadata'): Metadata | undefined {
   return checked<Metadata>(value, name, ofMetadata);
 }
@@ -36,7 +36,7 @@ export function ruleSetOf(value: unknown, name = 'ruleSet'): RuleSet | undefined
   return { ...set, ...Object.fromEntries(rules) };
 }
 
-/** Without the fields that are null, which some clients send for missing ones. */
+/** Drops null fields, which some clients send instead of omitting them. */
 function checked<Type>(value: unknown, name: string, checks: Readonly<Record<string, Check>>): Type | undefined {
   if (value === undefined || value === null) return undefined;
   if (!isObject(value)) throw new HttpError(422, `${name} is not an object`);

@@ -70,7 +70,7 @@ function faultOf(
   return undefined;
 }
 
-/** Digests and responses know only fields that are there. */
+/** Drops undefined fields, so that they do not affect digests and responses. */
 function withoutMissing<Value extends object>(shape: Shape<Value>): Shape<Present<Value>> {
   return {
     schema: shape.schema,

@@ -5,7 +5,7 @@ import type { SchemaContent, SchemaType } from './types.ts';
 
 /** One reason why a reader with one schema cannot read what was written with another. */
 export interface Incompatibility {
-  /** A word that programs check for. */
+  /** A machine-readable code. */
   readonly errorType: string;
   readonly description: string;
 }
@@ -15,49 +15,49 @@ export interface ParsedSchema {
   readonly schemaType: SchemaType;
   /** The text that is stored. Texts that differ only in their layout have the same canonical text. */
   readonly canonical: string;
-  /** The same, but also independent of order where the order has no meaning. */
+  /** Like `canonical`, but also independent of insignificant ordering. */
   normalized(): string;
   /**
-   * Why this schema cannot read data of the other; empty if it can. Both have the same type. `isLenient`: properties of a
-   * JSON schema may come and go. Throws TooManySteps.
+   * The reasons why this schema cannot read the data of `writer`, which has the same type. `isLenient` allows adding
+   * and removing JSON Schema properties. Throws TooManySteps.
    */
   unreadable(writer: ParsedSchema, steps?: Steps, isLenient?: boolean): Incompatibility[];
   /**
-   * Encodes a value in JSON for a record; in Protobuf as the first message, or the one at `messageIndexes`. Throws HttpError
-   * if the value does not fit the schema.
+   * Serializes a JSON value. Protobuf uses the message at `messageIndexes`, or the first. Throws HttpError if the value
+   * does not match the schema.
    */
   encode(value: unknown, messageIndexes?: readonly number[]): Uint8Array;
   /** Throws HttpError if a Protobuf schema uses a type of a reference that it does not import. */
   checkImports?(): void;
-  /** Which message of a Protobuf schema the bytes are. */
+  /** Reads the message indexes of a Protobuf payload. */
   messageIndexes?(bytes: Uint8Array): number[];
-  /** The reverse. Throws HttpError. */
+  /** The inverse of `encode`. Throws HttpError. */
   decode(bytes: Uint8Array): unknown;
-  /** A decoded value as people write it, where that may differ: decimals and times. */
+  /** Converts a decoded value's decimals and times to a human-readable form. */
   readable?(value: unknown): unknown;
-  /** The text in another form, which clients ask for by name. Unknown names get the canonical text. */
+  /** The text in a named format. Unknown formats return the canonical text. */
   formatted(format: string): string;
 }
 
-/** A schema that another one refers to, with its name there. */
+/** A referenced schema with its reference name. */
 export interface Dependency extends SchemaContent {
   readonly name: string;
 }
 
 /**
- * Reads schemas of one type. Dependencies come before the schemas that use them. Throws InvalidSchema. `isNew`: also
- * checks rules that older schemas may break.
+ * Parses schemas of one type. Dependencies precede their dependents. `isNew` also enforces rules that stored schemas
+ * may violate. Throws InvalidSchema.
  */
 export type ParseSchema = (schema: string, dependencies: readonly Dependency[], isNew: boolean) => ParsedSchema;
 
 export class InvalidSchema extends Error {}
 
-/** The work of a second or two. */
+/** About one or two seconds of work. */
 const maxSteps = 2_000_000;
 
 export class TooManySteps extends Error {}
 
-/** The steps that a comparison may still take: each type of one schema may have to be compared with each of the other. */
+/** The step budget of a comparison, which can be quadratic in the number of types. */
 export class Steps {
   #left: number;
 
@@ -72,7 +72,7 @@ export class Steps {
   }
 }
 
-/** What the stack's end means for code that calls itself for each level of a schema. */
+/** Maps a stack overflow in recursive schema code to an HTTP error. */
 export function tooDeep(error: unknown): HttpError | undefined {
   return error instanceof RangeError ? refused.invalidSchema('its types are nested too deeply') : undefined;
 }

@@ -23,14 +23,11 @@ export interface SchemaTopic {
 
 export interface SchemaLogOptions {
   readonly client: () => Promise<Client>;
-  /**
-   * The client of the caller, which creates the topic if it has the permission. Throws HttpError if the caller may not
-   * write.
-   */
+  /** The caller's client, which creates the topic if authorized. Throws HttpError if the caller may not write. */
   readonly writer: () => Promise<Client>;
   readonly state: RegistryState;
   readonly topic: SchemaTopic;
-  /** Called for records that are not of a registry, which are skipped. */
+  /** Called for each skipped record that is not a valid registry record. */
   readonly passedOver: (offset: number, reason: string) => void;
   /** Gets the result of each check of the topic: its problem, or null. */
   readonly checked?: (problem: TopicProblem | null) => void;
@@ -45,7 +42,7 @@ interface Writer {
   usedMs: number;
 }
 
-/** Brokers forget a producer that is silent for long. After that they would not refuse its older epoch. */
+/** Brokers expire idle producers, after which they would no longer fence an older epoch. */
 const longestPauseMs = 5 * 60_000;
 const longestTermMs = 60 * 60_000;
 const writeTimeoutMs = 30_000;
@@ -66,9 +63,9 @@ const isDenied: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * The topic with the schemas. Several gateways write to it, one at a time. A gateway that wants to write takes the next
- * epoch of their common producer id, and writes an empty record with it. From then on brokers refuse records of the
- * earlier writer. So the state up to that record is complete, and ids that are chosen from it are new.
+ * The schema topic, which several gateways write to one at a time. To become the writer, a gateway bumps the epoch of
+ * their shared producer ID and writes a no-op record, which fences the previous writer. The state up to that record is
+ * therefore complete, and IDs assigned from it are unique.
  */
 export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   readonly #options: SchemaLogOptions;
@@ -79,7 +76,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   #topicId: string | null = null;
   /** The offset after the last record in the state. */
   #applied = 0;
-  /** The topic has lost records that the state has. Only a new topic or a failback ends that. */
+  /** Set if the topic has lost records that were applied. Only a new topic or a failback clears it. */
   #isTruncated = false;
   readonly #legacyKeys = new LegacyKeys();
   readonly #failback: FailbackWatch;
@@ -93,8 +90,8 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 
   /**
-   * Resolves when the state has everything that was written before. If there is no topic yet, the state is empty. Throws
-   * HttpError for a topic that has lost records.
+   * Resolves when the state has caught up with all earlier writes. Without a topic, the state is empty. Throws
+   * HttpError if the topic has lost records.
    */
   ready(): Promise<void> {
     if (this.#whole !== null) return this.#whole;
@@ -134,7 +131,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     return problem;
   }
 
-  /** The topic was deleted and created again, or a failback has replaced its newest records. */
+  /** Resets the state after the topic was recreated, or a failback replaced its newest records. */
   #startOver(): void {
     this.#options.state.clear();
     this.#legacyKeys.clear();
@@ -227,7 +224,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
   }
 
-  /** Resolves when the state has the records. Throws KafkaError. */
+  /** Resolves when the records have been applied to the state. Throws KafkaError. */
   async #append(client: Client, writer: Writer, records: readonly StoredRecord[]): Promise<void> {
     const { name: topic } = this.#options.topic;
     const batch = new BatchBuilder({ ...writer, baseSequence: writer.sequence });
@@ -237,9 +234,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
     const partitionData = [{ index: 0, records: batch.build(checksum) }];
     const request = { acks: -1, timeoutMs: writeTimeoutMs, topicData: [{ name: topic, partitionData }] };
-    // Until a response comes, this sequence may be in use, and brokers would drop other records with it.
+    // Without a response, this sequence may have been used, and reusing it would make brokers drop other records.
     this.#writer = null;
-    // Brokers drop a batch that arrives twice.
+    // Retrying is safe, because brokers deduplicate the batch.
     const response = await client.call(apiKey.Produce, request, {
       leaderOf: { topic, partition: 0 },
       newestVersion: lastProduceWithNames,
@@ -253,7 +250,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     await this.#until(Number(baseOffset) + encoded.length);
   }
 
-  /** Continues where the last reader ended. Applying old records again would reset the state for a while. */
+  /** Resumes where the last reader stopped, because reapplying old records would temporarily roll the state back. */
   #read(client: Client): void {
     const partition = { topic: this.#options.topic.name, partition: 0, from: this.#applied };
     const reader = client.reader({ partitions: [partition], outOfRange: null });
@@ -275,7 +272,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     while (this.#reader === reader) {
       const records = await reader.read();
       const position = reader.positions[0]?.offset ?? this.#applied;
-      // A reader goes back only in a new topic of the same name.
+      // The offset moves backward only if the topic was recreated.
       if ((records[0]?.offset ?? position) < this.#applied) this.#startOver();
       else if (records.length > 0 && (await this.#failback.isReplaced(client))) {
         throw new NoResponse('disconnected', 'the schemas must be read again after a failback');
@@ -335,7 +332,7 @@ function refuseLate(endMs: number): void {
   if (performance.now() > endMs) throw new HttpError(50002, 'other registries keep writing: try again');
 }
 
-/** A cluster of one broker may be configured so that it can have none. */
+/** A single-broker cluster may be configured in a way that leaves it without a coordinator. */
 function withoutCoordinator(error: unknown): never {
   if (!(error instanceof KafkaError && error.code === errorCode.COORDINATOR_NOT_AVAILABLE)) throw error;
   throw new HttpError(

@@ -4,12 +4,12 @@ import { Steps, TooManySteps } from './schema-format.ts';
 import { SchemaReader } from './schema-reader.ts';
 import { execute, type SchemaTask } from './schema-tasks.ts';
 
-/** What another process returns to a task: errors lose their class on the way. */
+/** A task's result from a child process. Errors are sent as plain data, because IPC loses their class. */
 export type SchemaOutcome = { readonly texts: readonly string[] } | { readonly code: number; readonly message: string };
 
 const reader = new SchemaReader();
 
-/** Carries out a task, with all the steps that a comparison may have. */
+/** Runs a task with the full step budget. */
 export function outcomeOf(task: SchemaTask): SchemaOutcome {
   try {
     return { texts: execute(task, reader, new Steps()) };

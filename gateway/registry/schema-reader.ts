@@ -12,18 +12,18 @@ const formats: Readonly<Record<SchemaType, ParseSchema>> = {
   PROTOBUF: parseProtobuf,
 };
 
-/** Schemas in memory take some twenty times the length of their texts. */
+/** A parsed schema uses about twenty times as much memory as its text. */
 const maxKeptLength = 4 * 1024 * 1024;
-/** So that many empty ones have a limit, too. */
+/** The minimum size charged per schema, which bounds the number of tiny ones. */
 const minLength = 1000;
 
 /** A schema with everything that is needed to read it, on any thread. */
 export interface WholeSchema {
   readonly schemaType: SchemaType;
   readonly schema: string;
-  /** Each once, after those that it refers to itself. */
+  /** Distinct, in dependency order. */
   readonly dependencies: readonly Dependency[];
-  /** Differs for schemas that are read in different ways. */
+  /** A cache key that covers everything that affects parsing. */
   readonly key: string;
 }
 
@@ -33,11 +33,11 @@ interface Read {
   readonly isChecked: boolean;
 }
 
-/** Reads schemas, and keeps the most recent ones. */
+/** Parses schemas, with an LRU cache. */
 export class SchemaReader {
   readonly #kept = new RecentValues<Read>(maxKeptLength);
 
-  /** `isNew`: also checks rules that older schemas may break. Throws HttpError for an invalid schema. */
+  /** `isNew` also enforces rules that stored schemas may violate. Throws HttpError for an invalid schema. */
   read(whole: WholeSchema, isNew: boolean): ParsedSchema {
     const known = this.#known(whole, isNew);
     if (known !== undefined) return known;
@@ -51,7 +51,7 @@ export class SchemaReader {
     }
   }
 
-  /** The work that is left until this schema is known, as the length of a text in Avro. */
+  /** Like `workFor`, but 0 if the schema is cached. */
   workLeft(whole: WholeSchema, isNew: boolean): number {
     return this.#known(whole, isNew) === undefined ? workFor(whole) : 0;
   }
@@ -62,7 +62,7 @@ export class SchemaReader {
   }
 }
 
-/** The work of reading a schema, as the length of a text in Avro. */
+/** The cost of parsing a schema, as an equivalent length of Avro text. */
 export function workFor(whole: WholeSchema): number {
   return slowness[whole.schemaType] * lengthOf(whole);
 }
@@ -71,5 +71,5 @@ function lengthOf({ schema, dependencies }: WholeSchema): number {
   return dependencies.reduce((sum, each) => sum + each.schema.length, Math.max(minLength, schema.length));
 }
 
-/** How much longer reading takes than for the same length in Avro. */
+/** The parsing cost per character, relative to Avro. */
 const slowness: Readonly<Record<SchemaType, number>> = { AVRO: 1, JSON: 4, PROTOBUF: 8 };

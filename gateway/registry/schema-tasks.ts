@@ -7,33 +7,33 @@ import { inlineTagsOf, withInlineTags } from './tags/inline-tags.ts';
 import { topFieldsOf } from './top-fields.ts';
 import type { CompatibilityLevel } from './types.ts';
 
-/** What a subject's settings ask of a new schema. */
+/** The rules that a subject's settings impose on a new schema. */
 export interface SchemaRules {
   readonly level: CompatibilityLevel;
-  /** Whether properties of a JSON schema may come and go. */
+  /** Whether JSON Schema properties may be added and removed. */
   readonly isLenient: boolean;
-  /** Whether rules count that older schemas may break. */
+  /** Whether to enforce rules that stored schemas may violate. */
   readonly isStrict: boolean;
-  /** Names that its fields must not have; null if fields are not checked. */
+  /** The forbidden field names, or null if fields are not validated. */
   readonly reserved: readonly string[] | null;
 }
 
 /** Work on schemas that can take long. It consists of plain data, so that another thread can do it. */
 export type SchemaTask =
-  /** Writes each schema in the form in which it is stored. */
+  /** Returns each schema's canonical text. */
   | {
       readonly kind: 'canonical';
       readonly schemas: readonly WholeSchema[];
       readonly isNew: boolean;
       readonly isNormalized: boolean;
     }
-  /** Writes each schema in another form. */
+  /** Returns each schema in another format. */
   | { readonly kind: 'format'; readonly schemas: readonly WholeSchema[]; readonly format: string }
   /** Lists the inline tags, as one JSON text. */
   | { readonly kind: 'listTags'; readonly schema: WholeSchema }
-  /** Writes the schema with other inline tags. */
+  /** Returns the schema with edited inline tags. */
   | { readonly kind: 'editTags'; readonly schema: WholeSchema; readonly edits: TagEdits }
-  /** Finds out why a new schema may not follow the older ones. */
+  /** Returns the new schema's incompatibilities with the older ones. */
   | {
       readonly kind: 'compare';
       readonly rules: SchemaRules;
@@ -63,7 +63,7 @@ export function execute(task: SchemaTask, reader: SchemaReader, steps: Steps): r
 
 function reservedFields(schema: ParsedSchema, reserved: readonly string[]): string[] {
   const fields = new Set(topFieldsOf(schema));
-  // Confluent's clients keep such names for themselves.
+  // Confluent's clients reserve these names.
   const own = schema.schemaType === 'JSON' ? [...fields].find((name) => name.startsWith('$$')) : undefined;
   if (own !== undefined) throw refused.invalidSchema(`Field names cannot start with $$ prefix: ${own}`);
   return reserved
@@ -71,9 +71,9 @@ function reservedFields(schema: ParsedSchema, reserved: readonly string[]): stri
     .map((name) => `The new schema has field that conflicts with the reserved field ${name}.`);
 }
 
-/** The reader's work for a task, as the length of a text in Avro. */
+/** A task's parsing cost, as an equivalent length of Avro text. */
 export function readingFor(task: SchemaTask, reader: SchemaReader): number {
-  // Work on tags reads its own copy of the schema, even if the reader has one.
+  // Tag tasks parse their own copy of the schema, even if it is cached.
   const copy = task.kind === 'listTags' || task.kind === 'editTags' ? workFor(task.schema) : 0;
   return schemasOf(task).reduce((sum, [schema, isNew]) => sum + reader.workLeft(schema, isNew), copy);
 }

@@ -13,14 +13,14 @@ import type { SchemaContent, SchemaVersion } from './types.ts';
 const maxBytes = 1024 * 1024;
 const maxDependencies = 1000;
 const maxBytesWithDependencies = 16 * maxBytes;
-/** What this thread does itself takes some milliseconds at most. */
+/** These limits keep the work on this thread to a few milliseconds. */
 const readingHere = 64 * 1024;
 const stepsHere = 5000;
 const maxResultsLength = 16 * 1024 * 1024;
-/** Each round ends a long task. More are only needed if the subject changes meanwhile. */
+/** Each round completes one long task. More rounds are needed only if the subject changes concurrently. */
 const maxRounds = 20;
 
-/** Carries out a task elsewhere. Throws HttpError. */
+/** Runs a task off this thread. Throws HttpError. */
 export type LongWork = (task: SchemaTask) => Promise<readonly string[]>;
 
 /** Thrown by a method that needs the result of a long task. `finish` resolves when the method can be called again. */
@@ -53,8 +53,8 @@ export class Schemas {
   }
 
   /**
-   * Calls `work` until it has the results of all long tasks that it needs. It must change nothing before. So a decision
-   * is made at one moment, and others can be made while a task runs.
+   * Reruns `work` until all the long tasks that it needs have completed, so it must have no side effects before then.
+   * This keeps each decision atomic without blocking others while a task runs.
    */
   async complete<Response>(work: () => Response | Promise<Response>): Promise<Response> {
     for (let round = 0; round < maxRounds; round++) {
@@ -69,15 +69,18 @@ export class Schemas {
   }
 
   /**
-   * The text of a schema as it is stored. `isNew`: also checks rules that older schemas may break. Throws HttpError if it
-   * is invalid.
+   * A schema's canonical text. `isNew` also enforces rules that stored schemas may violate. Throws HttpError if it is
+   * invalid.
    */
   canonical(content: SchemaContent, subject: string, isNormalized: boolean, isNew: boolean): string {
     const schemas = [this.#whole(content, subject)];
     return this.#resultOf({ kind: 'canonical', schemas, isNew, isNormalized })[0]!;
   }
 
-  /** The digests that the versions would have if this registry had written them: other programs have other layouts. */
+  /**
+   * The digests that the versions would have in this registry's layout, since other registries format schemas
+   * differently.
+   */
   layoutDigests(versions: readonly SchemaVersion[], isNormalized: boolean): Buffer[] {
     const known = isNormalized ? this.#normalForms : this.#layouts;
     const unknown = versions.filter((each) => !known.has(each));
@@ -92,7 +95,7 @@ export class Schemas {
     return versions.map((each) => known.get(each)!);
   }
 
-  /** Why a new schema may not follow these versions; empty if it may. Throws HttpError if it is invalid. */
+  /** The reasons why a new schema is incompatible with these versions. Throws HttpError if it is invalid. */
   incompatibilities(
     rules: SchemaRules,
     content: SchemaContent,
@@ -178,7 +181,7 @@ export class Schemas {
   }
 }
 
-/** Each schema once, after those that it refers to itself. Throws InvalidSchema if one is missing. */
+/** The distinct transitive references, in dependency order. Throws InvalidSchema if one is missing. */
 export function dependenciesOf(state: RegistryState, content: SchemaContent, subject: string): Dependency[] {
   const found: Dependency[] = [];
   const seen = new Set<string>();

@@ -4,10 +4,10 @@ import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.t
 import type { ConfigChanges } from './settings.ts';
 import { type CompatibilityLevel, compatibilityLevels } from './types.ts';
 
-/** A field that is null is taken back. */
+/** Null removes a setting. */
 export const configShape = openObject({
   compatibility: settable(text),
-  /** So it is called in responses. */
+  /** The name used in responses. */
   compatibilityLevel: settable(text),
   compatibilityPolicy: settable(text),
   compatibilityGroup: settable(text),
@@ -23,7 +23,7 @@ export const configShape = openObject({
   overrideRuleSet: settable(ruleSetShape),
 });
 
-/** The settings in a request. Throws HttpError for those that this registry does not carry out. */
+/** Parses a request's settings. Throws HttpError for unsupported ones. */
 export function configOf(fields: ValueOf<typeof configShape>): ConfigChanges {
   const { compatibility, compatibilityLevel, compatibilityPolicy, validateRules, aliasForDeks, ...others } = fields;
   for (const each of [others.defaultRuleSet, others.overrideRuleSet]) refuseInvalidRules(each ?? undefined);

@@ -114,7 +114,7 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
       const messages = await known.incompatibilities(subject, soughtSchema(body), compared);
       return { is_compatible: messages.length === 0, ...(call.flag('verbose') && { messages }) };
     } catch (error) {
-      // A client that asks for messages also gets the one that says why its schema is invalid.
+      // In verbose mode, an invalid schema is reported as a message instead of an error.
       if (!isInvalid(error) || !call.flag('verbose')) throw error;
       return { is_compatible: false, messages: [error.message] };
     }
@@ -146,7 +146,7 @@ function scopeOf(call: Call<unknown>): string {
   return normalSubject(call.part('subject'));
 }
 
-/** Throws HttpError for a name that no subject can have. */
+/** Throws HttpError for an invalid subject name. */
 function checkedScope(call: Call<unknown>): string {
   const scope = scopeOf(call);
   if (!isSubjectName(scope, true)) throw refused.invalidSubject(scope);

@@ -17,10 +17,10 @@ import type { CompatibilityLevel, Config, Mode } from './types.ts';
 const usualLevel: CompatibilityLevel = 'BACKWARD';
 const usualMode: Mode = 'READWRITE';
 
-/** Fields that are null are taken back. */
+/** Null removes a setting. */
 export type ConfigChanges = Readonly<Record<string, unknown>>;
 
-/** Settings and modes: those that apply to a subject, and changes of them. */
+/** Resolves and changes the settings and modes of subjects. */
 export class Settings {
   private readonly state: RegistryState;
 
@@ -28,7 +28,7 @@ export class Settings {
     this.state = state;
   }
 
-  /** The settings that apply to a subject or a context. Only the nearest ones add metadata and rules. */
+  /** The effective settings of a subject or context. Only the nearest scope contributes metadata and rules. */
   configFor(scope: string): Config {
     const [nearest, ...others] = scopesOf(scope).flatMap((each): readonly Config[] => {
       const own = this.state.config(each);
@@ -38,7 +38,10 @@ export class Settings {
     return Object.assign({ compatibilityLevel: usualLevel }, ...wider, nearest);
   }
 
-  /** The scope's own settings, with the level that applies. Only the default context always has some. */
+  /**
+   * The scope's own settings with the effective compatibility level. Undefined if it has none, except for top-level
+   * scopes.
+   */
   configOf(scope: string): Config | undefined {
     const own = this.state.config(scope);
     if (own === undefined && !isTopScope(scope)) return undefined;
@@ -57,13 +60,13 @@ export class Settings {
     return this.state.mode(scope) ?? (isTopScope(scope) ? usualMode : undefined);
   }
 
-  /** The settings of a subject can make its name an alias of another one. */
+  /** Resolves a subject alias. */
   realSubject(subject: string): string {
     const alias = splitSubject(subject).name === '' ? undefined : this.state.config(normalSubject(subject))?.alias;
     return typeof alias === 'string' && alias !== '' ? referredSubject(alias, subject) : subject;
   }
 
-  /** The sorted aliases that begin with the prefix, by the subject that they stand for. */
+  /** The sorted aliases that start with the prefix, by target subject. */
   aliases(prefix: string): Map<string, string[]> {
     const aliases = this.state.scopesWithConfig
       .filter(startsWith(prefix))
@@ -86,7 +89,7 @@ export class Settings {
     return { records: [{ kind: 'config', subject: scope, value }], response: value };
   }
 
-  /** Takes back all settings of a scope, and returns them. Throws HttpError. */
+  /** Removes and returns all of a scope's settings. Throws HttpError. */
   reset(scope: string): Decision<Config> {
     this.refuseReadOnly(scope);
     const before = this.configOf(scope);
@@ -97,8 +100,8 @@ export class Settings {
   }
 
   /**
-   * Null takes the scope's own mode back. `isForced`: also if there are schemas that an import may contradict. Throws
-   * HttpError.
+   * Null removes the scope's own mode. `isForced` allows the change even if an import could conflict with existing
+   * schemas. Throws HttpError.
    */
   changeMode(scope: string, mode: Mode | null, isForced: boolean): Decision<undefined> {
     if (mode === 'FORWARD' && !isGlobalScope(scope)) throw refused.forwardNotGlobal();
@@ -107,7 +110,7 @@ export class Settings {
     return { records: [{ kind: 'mode', subject: scope, value: mode }], response: undefined };
   }
 
-  /** Returns the earlier mode. `isForAll`: also those of the subjects in a context. Throws HttpError. */
+  /** Returns the previous mode. `isForAll` also resets the subjects in a context. Throws HttpError. */
   resetMode(scope: string, isForAll: boolean): Decision<Mode | undefined> {
     const before = this.modeOf(scope);
     if (before === undefined && !isForAll) throw refused.subjectNotFound(scope);

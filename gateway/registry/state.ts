@@ -16,12 +16,12 @@ export type VersionChanged = (before: SchemaVersion | undefined, after: SchemaVe
 
 const none: readonly SchemaVersion[] = [];
 
-/** The content of the records of `_schemas`, applied in order. Only `apply` and `clear` change it. */
+/** The state built by replaying `_schemas`. Only `apply` and `clear` change it. */
 export class RegistryState {
   /** The versions of each subject, in their order. */
   private readonly subjectVersions = new Map<string, SchemaVersion[]>();
   private readonly contextsByName = new Map<string, Context>();
-  /** Contexts that a record names. They stay when their last schema is deleted. */
+  /** Contexts that have a context record. They remain after their last schema is deleted. */
   private readonly notedContexts = new Set<string>();
   private readonly configs = new Map<string, Config>();
   private readonly modes = new Map<string, Mode>();
@@ -67,7 +67,7 @@ export class RegistryState {
       each.clear();
   }
 
-  /** Sorted. Includes subjects with only softly deleted versions. */
+  /** Sorted. Includes subjects with only soft-deleted versions. */
   get subjects(): string[] {
     return [...this.subjectVersions.keys()].sort();
   }
@@ -84,7 +84,7 @@ export class RegistryState {
     return this.notedContexts.has(context);
   }
 
-  /** Sorted by version, including softly deleted ones. Empty for an unknown subject. */
+  /** Sorted by version, including soft-deleted ones. Empty for an unknown subject. */
   versions(subject: string): readonly SchemaVersion[] {
     return this.subjectVersions.get(subject) ?? none;
   }
@@ -120,7 +120,7 @@ export class RegistryState {
     return this.contextsByName.get(context)?.idsByDigest.get(digestKeyOf(content));
   }
 
-  /** The ids of a schema in the contexts that know it. */
+  /** A schema's ID in each context that contains it. */
   idsOfGuid(guid: string): { context: string; id: number }[] {
     const key = digestOfGuid(guid).toString('latin1');
     return [...this.contextsByName.values()].flatMap(({ name, idsByDigest }) => {
@@ -144,7 +144,7 @@ export class RegistryState {
 
   private put(subject: string, version: number, value: SchemaVersion | null): void {
     const versions = this.subjectVersions.get(subject) ?? [];
-    // Most changes are about new versions, which come last.
+    // Search from the end, because most changes concern recent versions.
     const place = versions.findLastIndex((each) => each.version <= version);
     const before = versions[place]?.version === version ? versions[place] : undefined;
     if (before !== undefined) this.forget(before);

@@ -12,8 +12,8 @@ import {
 } from './types.ts';
 
 /**
- * The records of `_schemas` in the form of other registries of this kind: keys and values are JSON. A record without a
- * value removes what its key names.
+ * The records of `_schemas`, in the JSON key and value format shared with other registries. A tombstone deletes the
+ * entry.
  */
 export type StoredRecord =
   | {
@@ -26,9 +26,9 @@ export type StoredRecord =
   | { readonly kind: 'mode'; readonly subject: string; readonly value: Mode | null }
   /** Other registries find subjects in a context only if it has such a record. */
   | { readonly kind: 'context'; readonly context: string; readonly isThere: boolean }
-  /** All versions up to this one are softly deleted. */
+  /** Soft-deletes all versions up to this one. */
   | { readonly kind: 'deleteSubject'; readonly subject: string; readonly version: number }
-  /** The softly deleted versions in a scope are deleted permanently. */
+  /** Hard-deletes the soft-deleted versions in a scope. */
   | { readonly kind: 'clearSubject'; readonly subject: string }
   /** Changes nothing. */
   | { readonly kind: 'noop' };
@@ -38,7 +38,7 @@ export interface EncodedRecord {
   readonly value: string | null;
 }
 
-/** Registries that serve several customers name theirs here. */
+/** Only multi-tenant registries use other values. */
 const tenant = 'default';
 
 export function encodeRecord(record: StoredRecord): EncodedRecord {

@@ -8,7 +8,7 @@ const globalContext = '.__GLOBAL';
 
 export const globalScope = `:${globalContext}:`;
 
-/** Stands for all contexts at the beginning of a prefix. */
+/** A leading wildcard that matches all contexts. */
 const anyContext = ':*:';
 
 const qualified = /^:(\.[^:]*)(?::(.*))?$/s;
@@ -40,10 +40,10 @@ export function referredSubject(subject: string, parent: string): string {
   return subject.startsWith(':.') || context === defaultContext ? normalSubject(subject) : `:${context}:${subject}`;
 }
 
-/** Other registries use these names for something else. */
+/** Names that other registries reserve. */
 const reserved: ReadonlySet<string> = new Set(['__GLOBAL', '__EMPTY']);
 
-/** Whether a subject can have this name. `isScope`: it may also be a context, for settings. */
+/** Whether a subject name is valid. `isScope` also allows a context, as used for settings. */
 export function isSubjectName(subject: string, isScope: boolean): boolean {
   const { context, name } = splitSubject(subject);
   if (/\p{Cc}/u.test(subject) || reserved.has(name)) return false;
@@ -60,7 +60,7 @@ export function scopesOf(subject: string): string[] {
   return [...new Set([...own, subjectIn(context, ''), globalScope])];
 }
 
-/** Whether the scope is that of a whole context, or of all, so that it needs no settings of its own. */
+/** Whether the scope is the default or global context, which need no settings of their own. */
 export function isTopScope(scope: string): boolean {
   return scope === '' || isGlobalScope(scope);
 }

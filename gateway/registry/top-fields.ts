@@ -1,6 +1,6 @@
 import type { ParsedSchema } from './schema-format.ts';
 
-/** Names of the fields of a record, of an object, or of the messages in a file, without those within them. */
+/** The top-level field names of a record, an object, or a file's messages. */
 export function topFieldsOf(schema: ParsedSchema): string[] {
   if (schema.schemaType === 'PROTOBUF') return fieldsOfFile(Buffer.from(schema.formatted('serialized'), 'base64'));
   const { fields, properties } = Object(JSON.parse(schema.canonical)) as Record<string, unknown>;
@@ -8,7 +8,7 @@ export function topFieldsOf(schema: ParsedSchema): string[] {
   return Array.isArray(fields) ? fields.map(({ name }: { readonly name: string }) => name) : [];
 }
 
-/** Numbers of parts in a compiled file, as protobuf's descriptor.proto has them. */
+/** Field numbers from descriptor.proto. */
 const messageInFile = 4;
 const fieldInMessage = 2;
 const nameOfField = 1;
@@ -21,7 +21,7 @@ function fieldsOfFile(file: Uint8Array): string[] {
   );
 }
 
-/** The texts and messages with this number in an encoded message. */
+/** The length-delimited values with this field number in an encoded message. */
 function partsOf(message: Uint8Array, wanted: number): Uint8Array[] {
   const found: Uint8Array[] = [];
   let at = 0;

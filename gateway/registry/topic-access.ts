@@ -4,7 +4,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { aclOperation } from '../../engine/security/acl-codes.ts';
 import { HttpError } from '../http/http-error.ts';
 
-/** How long a broker's response about a caller's permissions is used. */
+/** How long a caller's permissions are cached. */
 const freshMs = 10_000;
 /** The broker has no authorizer, and returned no permissions. */
 const unsaid = -(2 ** 31);
@@ -16,8 +16,7 @@ interface Permissions {
 }
 
 /**
- * Schemas are records of a topic. A caller that may read the topic may read schemas, and one that may write to it may
- * register them.
+ * Schema permissions follow the schema topic's ACLs: Read allows reading schemas, and Write allows registering them.
  */
 export class TopicAccess {
   readonly #topic: string;
@@ -32,7 +31,7 @@ export class TopicAccess {
     const allows = ({ operations }: Permissions): boolean =>
       operations === unsaid || ((operations ?? 0) & (1 << aclOperation[operation])) !== 0;
     let permissions = this.#known.get(caller);
-    // A rejection is not believed twice: the permission may have been given because of it.
+    // Denials are always rechecked, because the permission may just have been granted.
     if (permissions === undefined || !allows(permissions) || performance.now() - permissions.atMs > freshMs) {
       permissions = { atMs: performance.now(), operations: await this.#ask(caller) };
       // A missing topic is not remembered, because it may be created at any moment.

@@ -1,7 +1,7 @@
 export const schemaTypes = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof schemaTypes)[number];
 
-/** A version of another subject that a schema uses, with its name there. */
+/** A named reference to a version of another subject. */
 export interface Reference {
   readonly name: string;
   readonly subject: string;
@@ -17,7 +17,7 @@ export interface SchemaContent {
   readonly ruleSet?: RuleSet | undefined;
 }
 
-/** Tags, properties and names of sensitive ones, which clients read. */
+/** Tags, properties and the names of sensitive properties, for use by clients. */
 export interface Metadata {
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ export interface Metadata {
 
 export const ruleKinds = ['migrationRules', 'domainRules', 'encodingRules'] as const;
 
-/** Rules that clients carry out. The registry only stores them. */
+/** Rules that clients execute. The registry only stores them. */
 export interface RuleSet {
   readonly migrationRules?: readonly Rule[];
   readonly domainRules?: readonly Rule[];

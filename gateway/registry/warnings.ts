@@ -9,7 +9,7 @@ import { problemWarning, type RegistryWarning, schemaTopicProblem } from './topi
 
 const maxNamedContexts = 10;
 
-/** What an operator must know about the schemas of a cluster. Throws KafkaError and NoResponse. */
+/** Operator warnings about a cluster's schemas. Throws KafkaError or NoResponse. */
 export async function registryWarnings(client: Client, name: string): Promise<RegistryWarning[]> {
   const topic = await client.admin.findTopic(name);
   if (topic === null) return [];

@@ -19,11 +19,11 @@ export const schemaTypeOf: Readonly<Partial<Record<EmbeddedFormat, SchemaType>>>
 };
 
 const codes = { invalidValue: 400, invalidSchema: 42205, noSchema: 42207 } as const;
-/** A schema that the registry cannot read, and a value that does not fit its schema. */
+/** The registry's error codes for an invalid schema, and for a value that does not match its schema. */
 const registryInvalidSchema = 42201;
 const registryMisfit = 42203;
 
-/** The schema that a caller chose. Throws HttpError with a code of the REST proxy, where the registry's mean something else. */
+/** Resolves the caller's schema choice. Registry errors are rethrown with REST proxy codes, which differ in meaning. */
 export async function chosenSchema(payloads: Payloads, choice: SchemaChoice): Promise<SchemaVersion> {
   try {
     return await payloads.choose(choice);
@@ -58,7 +58,7 @@ export async function encoded(
   }
 }
 
-/** Not a missing permission, nor a registry that is too busy. */
+/** Whether the request itself was invalid, as opposed to unauthorized or failed by the server. */
 function isOfCaller({ status }: HttpError): boolean {
   return status !== 401 && status !== 403 && status < 500;
 }
@@ -75,7 +75,7 @@ export async function toBytes(
   return format === 'json' ? Buffer.from(writeJson(value)) : bytesOfBase64(value);
 }
 
-/** Throws HttpError if `value` is not such a text: decoding it would lose something. */
+/** Throws HttpError unless `value` is valid base64, because decoding would silently drop data. */
 export function bytesOfBase64(value: unknown): Uint8Array {
   const errorOf = () =>
     new HttpError(codes.invalidValue, `not a valid base64 string: ${writeJson(value).slice(0, 100)}`);
@@ -83,7 +83,7 @@ export function bytesOfBase64(value: unknown): Uint8Array {
   const bytes = Buffer.from(value, 'base64');
   const given = value.replace(/\s+/g, '').replaceAll('-', '+').replaceAll('_', '/');
   const exact = bytes.toString('base64');
-  // The signs that fill up the end may be left out.
+  // The padding is optional.
   if (given !== exact && given !== exact.replace(/=+$/, '')) throw errorOf();
   return bytes;
 }

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 
-/** Where a partition begins and ends. Brokers refuse a request that names a partition twice. */
+/** A partition's start and end offsets. This takes two requests, because brokers reject duplicate partitions. */
 export async function endsOf({ admin }: Client, { topic, partition }: TopicPartition): Promise<[number, number]> {
   const [[first], [end]] = await Promise.all([
     admin.offsets([{ topic, partition, at: 'earliest' }]),

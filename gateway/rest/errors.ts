@@ -3,7 +3,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { MissingField } from '../http/shapes.ts';
 
-/** Errors of Kafka that a caller can correct, with the REST proxy's codes for them. */
+/** Maps the Kafka errors that a caller can correct to REST proxy codes. */
 const known: ReadonlyMap<number, number> = new Map([
   [errorCode.UNKNOWN_TOPIC_OR_PARTITION, 40403],
   [errorCode.UNKNOWN_TOPIC_ID, 40403],
@@ -18,7 +18,7 @@ const known: ReadonlyMap<number, number> = new Map([
   [errorCode.THROTTLING_QUOTA_EXCEEDED, 42901],
 ]);
 
-/** The proxy's response to an error of the cluster; undefined for errors of the proxy itself. */
+/** Maps a cluster error to an HTTP error. Returns undefined for internal errors. */
 export function errorOf(error: unknown): HttpError | undefined {
   if (error instanceof RangeError) return new HttpError(400, error.message);
   if (error instanceof NoResponse) return new HttpError(50003, error.message);
@@ -26,7 +26,7 @@ export function errorOf(error: unknown): HttpError | undefined {
   return new HttpError(known.get(error.code) ?? (error.isRetriable ? 50003 : 40002), error.text);
 }
 
-/** Version 3 responds to a missing field as to one of a wrong type. */
+/** API v3 uses the same status for missing and mistyped fields. */
 export function errorOfV3(error: unknown): HttpError | undefined {
   return error instanceof MissingField ? new HttpError(400, error.message) : errorOf(error);
 }

@@ -28,7 +28,8 @@ export function eventRoutes(services: RestServices): Route[] {
           partition,
         }));
         if (from === 'latest') {
-          // What arrives in other partitions before the caller comes back is not lost either.
+          // Resolve every partition's position now, so that a reconnecting caller misses no records in the other
+          // partitions.
           const ends = await client.admin.offsets(wanted.map((place) => ({ ...place, at: from })));
           for (const { partition, offset } of ends) places.set(partition, places.get(partition) ?? offset);
         }

@@ -14,7 +14,7 @@ export function routesV2(services: RestServices, consumers: Consumers): Route[] 
   return [...topicRoutesV2(services), ...eventRoutes(services), ...consumerRoutes(services, consumers)];
 }
 
-/** Under `/v3`, and under `/kafka/v3` for clients of a proxy that is part of a broker. */
+/** Mounted under `/v3`, and under `/kafka/v3` for clients that expect a broker-embedded proxy. */
 export function routesV3(services: RestServices): Route[] {
   const all = [
     ...clusterRoutes(services),

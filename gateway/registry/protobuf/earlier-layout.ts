@@ -1,7 +1,7 @@
-/** The meaningful parts of a .proto file: texts, words and signs. Comments and white space are between them. */
+/** Matches the comments, strings, words, whitespace and symbols of a .proto file. */
 const part = /\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|[\w.+-]+|\s+|[^\s]/g;
 
-/** There is no white space before, or after, these parts. */
+/** Tokens that take no space before or after them, respectively. */
 const joinsBefore = new Set([';', ',', ')', ']', '>', '<']);
 const joinsAfter = new Set(['(', '[', '<']);
 
@@ -11,7 +11,7 @@ export function earlierLayout(text: string): string {
   let line = '';
   let depth = 0;
   let last = '';
-  /** Inside brackets, a statement continues over all signs. */
+  /** No symbol ends a statement inside brackets. */
   let brackets = 0;
   const end = (): void => {
     if (line !== '') lines.push('  '.repeat(depth) + line);

@@ -15,10 +15,10 @@ import { withoutExtensions } from './without-extensions.ts';
 import { writeText } from './write-text.ts';
 
 const maxNestedTypes = 100;
-/** The name that Confluent's registry gives to each schema in its compiled form. */
+/** The file name that Confluent's registry uses in every descriptor. */
 const ownName = 'default';
 
-/** Reads a .proto text, or a compiled file in base64. `isNew`: also refuses what no program could use. */
+/** Parses .proto text or a base64 descriptor. `isNew` also rejects unusable schemas. */
 export function parseProtobuf(schema: string, dependencies: readonly Dependency[], isNew = false): ParsedProtobuf {
   const definitions = readSchema(schema, dependencies);
   check(definitions, isNew);
@@ -48,7 +48,7 @@ class ParsedProtobuf implements ParsedSchema {
     checkImports(this.definitions);
   }
 
-  /** The value begins with the message's place in the schema. A zero stands for the first message. */
+  /** The value is prefixed with the message indexes. A single zero means the first message. */
   encode(value: unknown, messageIndexes: readonly number[] = [0]): Uint8Array {
     const type = this.message(messageIndexes);
     const place = new BinaryWriter();
@@ -77,7 +77,7 @@ class ParsedProtobuf implements ParsedSchema {
     return readIndexes(new BinaryReader(bytes));
   }
 
-  /** Finds a message by its place, after the places of the messages that contain it. */
+  /** Finds a message by its indexes, outermost first. */
   messageAt(path: readonly number[]): DescMessage | undefined {
     return this.messages().at(path);
   }
@@ -93,7 +93,7 @@ class ParsedProtobuf implements ParsedSchema {
     return this.linked;
   }
 
-  /** `serialized`: the compiled file in base64. `ignore_extensions`: without options of one's own. */
+  /** `serialized` is the base64 descriptor, and `ignore_extensions` omits custom options. */
   formatted(format: string): string {
     switch (format.toLowerCase()) {
       case 'serialized': {

@@ -11,19 +11,19 @@ import {
 } from '@bufbuild/protobuf';
 import { DurationSchema, FileDescriptorSetSchema, TimestampSchema } from '@bufbuild/protobuf/wkt';
 
-/** Encodes a value that has the JSON form of a message. Throws an error with the reason if it does not fit. */
+/** Encodes a message from its JSON form. Throws with the reason if the value is invalid. */
 export function encodeJson(type: DescMessage, value: unknown): Uint8Array {
   if (typeof value !== 'object' || value === null) throw new Error('not an object');
   return toBinary(type, fromJson(type, readable(value, type)));
 }
 
-/** The reverse. Fields have the names that the schema gives them. */
+/** Decodes a message to JSON, using the schema's original field names. */
 export function decodeToJson(type: DescMessage, bytes: Uint8Array, registry: Registry): JsonValue {
   const known: Registry = { ...registry, getMessage: (name) => registry.getMessage(name) ?? unknownMessage(name) };
   return toJson(type, fromBinary(type, bytes), { alwaysEmitImplicit: true, useProtoFieldName: true, registry: known });
 }
 
-/** A value of google.protobuf.Any can have any type. Of those that the schema does not know, only the name is shown. */
+/** A google.protobuf.Any can hold any type. For types outside the schema, only the name is shown. */
 function unknownMessage(name: string): DescMessage | undefined {
   const dot = name.lastIndexOf('.');
   const messageType = [{ name: name.slice(dot + 1) }];
@@ -31,12 +31,11 @@ function unknownMessage(name: string): DescMessage | undefined {
   return createFileRegistry(create(FileDescriptorSetSchema, { file: [file] })).getMessage(name);
 }
 
-/** Messages whose values are any JSON. */
+/** The message types that represent arbitrary JSON. */
 const anyJson: ReadonlySet<string> = new Set(['Struct', 'Value', 'ListValue'].map((name) => `google.protobuf.${name}`));
 
 /**
- * The value with long numbers as texts. Times can also be written as seconds and nanoseconds, which this gateway took
- * before it knew the form that Protobuf has for them.
+ * Converts bigints to strings. Also accepts times as seconds and nanoseconds, the form that earlier releases required.
  */
 function readable(value: unknown, type: DescMessage | undefined): JsonValue {
   if (typeof value === 'bigint') return type !== undefined && anyJson.has(type.typeName) ? Number(value) : `${value}`;

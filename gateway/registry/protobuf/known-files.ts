@@ -18,7 +18,7 @@ import { NameTable } from './name-table.ts';
 import { type Options, readCompiled } from './read-compiled.ts';
 import { readText } from './read-text.ts';
 
-/** Files that are part of the library, as compilers made them. */
+/** The well-known descriptors that ship with the library. */
 const compiled: ReadonlyMap<string, FileDescriptorProto> = new Map(
   [
     file_google_protobuf_any,
@@ -37,13 +37,15 @@ const compiled: ReadonlyMap<string, FileDescriptorProto> = new Map(
 
 interface KnownFiles {
   readonly files: ReadonlyMap<string, ProtoFile>;
-  /** What these files define. */
   readonly names: NameTable;
 }
 
 let known: KnownFiles | undefined;
 
-/** The files that Confluent's clients never send, because its registry knows them. They are read with the first schema. */
+/**
+ * The files that Confluent's clients never send, because they are built into its registry. Loaded with the first
+ * schema.
+ */
 export function knownFiles(): KnownFiles {
   if (known !== undefined) return known;
   const files = new Map<string, ProtoFile>();
@@ -59,7 +61,7 @@ export function compiledKnownFile(name: string): FileDescriptorProto | undefined
   return compiled.get(name);
 }
 
-/** Nothing else in the options of these files matters to others. */
+/** `map_entry` is the only option in these files that affects their importers. */
 function readMapEntry(options: Options | undefined): Option[] {
   if (options?.$typeName !== 'google.protobuf.MessageOptions' || !options.mapEntry) return [];
   return [{ name: [{ name: 'map_entry', isExtension: false }], value: { kind: 'word', word: 'true' } }];

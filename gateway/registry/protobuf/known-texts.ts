@@ -1,5 +1,5 @@
 /**
- * Files that every client of Confluent's registry has, as far as others can refer to them.
+ * The importable definitions that every client of Confluent's registry has built in.
  *
  * confluent is from https://github.com/confluentinc/schema-registry (protobuf-types), Copyright Confluent Inc.;
  * google/type is from https://github.com/googleapis/googleapis, Copyright Google LLC. Both are licensed under the

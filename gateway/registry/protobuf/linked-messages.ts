@@ -12,7 +12,7 @@ export class LinkedMessages {
   readonly registry: Registry;
   private readonly definitions: Definitions;
 
-  /** Throws InvalidSchema if files import each other. */
+  /** Throws InvalidSchema for an import cycle. */
   constructor(definitions: Definitions, ownName: string) {
     this.definitions = definitions;
     const file: FileDescriptorProto[] = [];
@@ -35,7 +35,7 @@ export class LinkedMessages {
     return known ?? compile(this.definitions.fileCalled(name)!, name, this.definitions);
   }
 
-  /** Finds a message by its place, after the places of the messages that contain it. */
+  /** Finds a message by its indexes, outermost first. */
   at(path: readonly number[]): DescMessage | undefined {
     const { package: pkg, messages } = this.holder();
     let [among, name]: [readonly Message[], string] = [messages, pkg];

@@ -1,6 +1,6 @@
 /**
- * A Protobuf file. Its text, its compiled form and the text that clients print of that form are all read into this.
- * Types have the names that were written, so `Definitions` finds them.
+ * The common model of a Protobuf file, whether read from source, a descriptor, or the text that clients print from a
+ * descriptor. Type names are kept as written, and `Definitions` resolves them.
  */
 export interface ProtoFile {
   readonly syntax: 'proto2' | 'proto3' | null;
@@ -24,7 +24,7 @@ export interface Message {
   readonly name: string;
   readonly reserved: readonly (readonly Reserved[])[];
   readonly options: readonly Option[];
-  /** Those outside of oneofs. */
+  /** The fields outside oneofs. */
   readonly fields: readonly Field[];
   readonly oneofs: readonly OneOf[];
   readonly groups: readonly Group[];
@@ -34,7 +34,7 @@ export interface Message {
   readonly enums: readonly Enum[];
 }
 
-/** A name, a number, or a range with its last number. */
+/** A name, a number or an inclusive range. */
 export type Reserved = string | number | Range;
 
 export interface Range {
@@ -49,10 +49,10 @@ export interface Field {
   readonly number: number;
   /** Null if none is written. */
   readonly label: Label | null;
-  /** Of the values, if it is a map. */
+  /** For a map, the value type. */
   readonly type: string;
   readonly keyType: string | null;
-  /** The default and the name in JSON are the last ones. */
+  /** `default` and `json_name` come last. */
   readonly options: readonly Option[];
 }
 
@@ -63,7 +63,7 @@ export interface OneOf {
   readonly groups: readonly Group[];
 }
 
-/** A field and its type in one. */
+/** A proto2 group, which declares a field and its type together. */
 export interface Group {
   readonly number: number;
   readonly label: Label | null;
@@ -118,7 +118,7 @@ export interface Option {
 
 export interface OptionPart {
   readonly name: string;
-  /** Written in parentheses: an option that a file defines. */
+  /** A custom option, written in parentheses. */
   readonly isExtension: boolean;
 }
 
@@ -130,11 +130,11 @@ export type OptionValue =
   | { readonly kind: 'map'; readonly entries: ReadonlyMap<string, OptionValue> }
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] };
 
-/** The last numbers of fields and of enum values, which are written as `max`. */
+/** The highest field and enum numbers, which are written as `max`. */
 export const lastFieldNumber = 536_870_911;
 export const lastEnumNumber = 2_147_483_647;
 
-/** Of an object whose lists are still being filled. */
+/** A mutable version of a type, for use while it is being built. */
 export type Draft<Of> = {
   -readonly [Key in keyof Of]: Of[Key] extends readonly (infer Item)[] ? Item[] : Of[Key];
 };
@@ -154,29 +154,29 @@ export function newMessage(name: string): Draft<Message> {
   };
 }
 
-/** The value of a plain option as a word or text; undefined if it is not there. The last one counts. */
+/** The value of a built-in option, or undefined. The last occurrence wins. */
 export function plainOption(options: readonly Option[], wanted: string): string | undefined {
   const found = options.findLast(({ name }) => name.length === 1 && name[0]!.name === wanted && !name[0]!.isExtension);
   if (found?.value.kind === 'text') return found.value.text;
   return found?.value.kind === 'word' ? found.value.word : undefined;
 }
 
-/** Compilers replace each map by a list of messages with a key and a value. */
+/** Compilers turn each map into a repeated entry message with a key and a value. */
 export function isMapEntry(message: Message): boolean {
   return plainOption(message.options, 'map_entry') === 'true';
 }
 
-/** The name of a field in JSON, if the file gives it no other. */
+/** A field's default JSON name. */
 export function jsonName(field: string): string {
   return field.replace(/_+(.?)/g, (_, next: string) => next.toUpperCase());
 }
 
-/** The items of a value that may stand for a list of one. */
+/** Treats a single value as a one-element list. */
 export function itemsOf(value: OptionValue): readonly OptionValue[] {
   return value.kind === 'list' ? value.items : [value];
 }
 
-/** The fields of a message, also those in oneofs. */
+/** A message's fields, including those in oneofs. */
 export function fieldsOf({ fields, oneofs }: Message): Field[] {
   return [...fields, ...oneofs.flatMap((oneof) => oneof.fields)];
 }

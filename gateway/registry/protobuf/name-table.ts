@@ -2,10 +2,10 @@ import type { Enum, Field, Message, ProtoFile } from './model.ts';
 
 /** A message or an enum. */
 export interface Definition {
-  /** Without a dot before it. */
+  /** Without a leading dot. */
   readonly fullName: string;
   readonly package: string;
-  /** The file's name in imports; empty for the schema itself. */
+  /** The import path; empty for the schema itself. */
   readonly file: string;
   readonly message: Message | null;
   readonly enum: Enum | null;
@@ -20,12 +20,12 @@ export interface DefinedExtension {
   readonly scope: string;
 }
 
-/** The full names of what files define. */
+/** Definitions by fully qualified name. */
 export class NameTable {
   readonly types = new Map<string, Definition>();
   readonly extensions = new Map<string, DefinedExtension>();
 
-  /** What has the same name as something earlier replaces it. */
+  /** A later definition replaces an earlier one with the same name. */
   add(from: ProtoFile, file: string): void {
     this.addWithin(from.package, from, from.package, file);
   }
@@ -61,7 +61,7 @@ export function groupsOf({ groups, oneofs }: Message): Message[] {
   return [...groups, ...oneofs.flatMap((oneof) => oneof.groups)].map(({ message }) => message);
 }
 
-/** Looks for a name in a scope, and then in each that contains it. A name with a dot before it is a full one. */
+/** Resolves a name from the innermost scope outward. A leading dot makes it fully qualified. */
 export function resolved<Found>(name: string, scope: string, get: (fullName: string) => Found | undefined) {
   if (name.startsWith('.')) return get(name.slice(1));
   for (let at = scope; at !== ''; at = at.slice(0, Math.max(0, at.lastIndexOf('.')))) {

@@ -22,8 +22,8 @@ import { nameIn } from './name-table.ts';
 import { isScalar, realNumber, wholeNumber } from './scalars.ts';
 
 /**
- * The same file in the form that all files with its meaning have: without what is written differently in a text, a
- * compiled file and the text that clients print of that. The order of messages stays, because records name them by it.
+ * Normalizes a file, so that its source, its descriptor and the text that clients print from that all compare equal.
+ * Message order is preserved, because records refer to messages by index.
  */
 export function normalForm(definitions: Definitions): ProtoFile {
   return new Normalizer(definitions).file();
@@ -50,7 +50,7 @@ class Normalizer {
     };
   }
 
-  /** What a file and a message can both contain. */
+  /** Normalizes the definitions that both files and messages can contain. */
   private types(of: Pick<Message, 'messages' | 'enums' | 'extensions'>, scope: string) {
     return {
       messages: of.messages
@@ -109,7 +109,7 @@ class Normalizer {
     return sortedBy(normal, ({ number }) => number);
   }
 
-  /** Types have their full names, and the lists that compilers make of maps are maps again. */
+  /** Fully qualifies types, and turns repeated entry messages back into maps. */
   private type(field: Field, scope: string): Pick<Field, 'type' | 'keyType' | 'label'> {
     const { type, keyType, label } = field;
     if (isScalar(type)) return { type, keyType, label };
@@ -155,7 +155,7 @@ class Normalizer {
     };
   }
 
-  /** Sorted by their names. Several options for fields of the same one are put together. */
+  /** Sorts options by name, and merges those that set fields of the same option. */
   private options(options: readonly Option[], scope: string): Option[] {
     const found = new Map<string, Option[]>();
     for (const each of options) {
@@ -191,7 +191,7 @@ class Normalizer {
     return extension === undefined ? written : `[${extension.fullName}]`;
   }
 
-  /** One value for a field that got several. */
+  /** Merges the values of a field that was set several times. */
   private merged(field: Field | undefined, scope: string, values: readonly OptionValue[]): OptionValue {
     const last = values.at(-1)!;
     if (values.length === 1) return last;
@@ -246,7 +246,7 @@ function nameOf({ name }: Option): string {
   return name.map((part) => part.name).join('.');
 }
 
-/** Compiled files name each field in JSON, also where the name follows from that of the field. */
+/** Descriptors include `json_name` even when it is the default. */
 function isUsualName({ name, value }: Option, field: string): boolean {
   if (name.length !== 1 || name[0]!.name !== 'json_name' || name[0]!.isExtension) return false;
   return value.kind === 'text' && value.text === jsonName(field);
@@ -256,7 +256,7 @@ function sortedMap(entries: ReadonlyMap<string, OptionValue>): OptionValue {
   return { kind: 'map', entries: new Map(sortedBy([...entries], ([key]) => key)) };
 }
 
-/** Keeps the order of what has the same key. */
+/** A stable sort. */
 function sortedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string | number): Item[] {
   return items.toSorted((a, b) => {
     const [first, second] = [keyOf(a), keyOf(b)];
@@ -264,7 +264,7 @@ function sortedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string | 
   });
 }
 
-/** Each number, range and name for itself, in their order. */
+/** Sorts the reservations, with one number, range or name per statement. */
 function singly(reserved: readonly (readonly Reserved[])[]): Reserved[][] {
   const all = reserved.flat();
   const numbers = all.filter((each) => typeof each !== 'string').map(plainRange);

@@ -1,12 +1,12 @@
 /**
- * Texts of Protobuf can have bytes that are not UTF-8, for example in the default of a field of bytes. In our texts,
- * each of these is a single surrogate, which UTF-8 cannot have.
+ * Protobuf strings can hold invalid UTF-8, such as in a bytes default. Each such byte is represented by a lone
+ * surrogate, which valid UTF-8 cannot contain.
  */
 const firstSurrogate = 0xdc00;
 const lone = /[\udc80-\udcff]/;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** What stands for a byte in a text. */
+/** The character that represents a byte. */
 function characterOf(byte: number): string {
   return String.fromCharCode(byte < 0x80 ? byte : firstSurrogate + byte);
 }
@@ -42,7 +42,7 @@ const escapes: Readonly<Record<string, string>> = {
   '"': '\\"',
 };
 
-/** The text in quotes, as it is written in a .proto file. */
+/** Formats a .proto string literal. */
 export function quoted(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what has to be escaped.
   const safe = text.replace(/[\x00-\x1f\\'"]|[\udc80-\udcff]/g, (each, at: number) => {
@@ -54,7 +54,7 @@ export function quoted(text: string): string {
   return `"${safe}"`;
 }
 
-/** Bytes as compiled files have them in defaults. */
+/** Escapes bytes as in a descriptor's default values. */
 export function escapedOctets(text: string): string {
   return Array.from(bytesOfText(text), (byte) => {
     const character = String.fromCharCode(byte);
@@ -78,7 +78,7 @@ const letters: Readonly<Record<string, string>> = {
   v: '\v',
 };
 
-/** What is written between quotes, without its escapes. */
+/** Unescapes the contents of a string literal. */
 export function unquoted(text: string): string {
   return text.replace(escaped, (_, octets?: string, hex?: string, short?: string, long?: string, letter = '') => {
     if (octets !== undefined) return characterOf(Number.parseInt(octets, 8) & 0xff);

@@ -13,19 +13,19 @@ import {
 import { textOfBytes } from './octets.ts';
 import { isScalar, type Scalar, type ScalarValue, scalarValue } from './scalars.ts';
 
-/** A field of a message. Names in it are those of `scope`. */
+/** A message field, whose type names are resolved in `scope`. */
 interface Member {
   readonly field: Field;
   readonly scope: string;
 }
 
-/** What a message can contain. */
+/** A resolved field or extension of a message. */
 interface KnownMember extends Member {
   /** The full name of an extension. */
   readonly extension: string | null;
   /** The full name of the type, if it is a message. */
   readonly message: string | null;
-  /** Whether the numbers of a list are in one piece. */
+  /** Whether a repeated field uses packed encoding. */
   readonly isPacked: boolean;
 }
 
@@ -50,8 +50,8 @@ const wireOf: Readonly<Partial<Record<Scalar, WireType>>> = {
 };
 
 /**
- * Compiled files contain options as messages, and those of one's own as extensions of these. Options that no known file
- * defines are left out, as Confluent's registry does it.
+ * Descriptors store options as messages, and custom options as extensions of those. As in Confluent's registry, options
+ * that no known file defines are dropped.
  */
 export class OptionCodec {
   private readonly definitions: Definitions;
@@ -66,7 +66,9 @@ export class OptionCodec {
     return parts.length === 0 ? Buffer.of() : this.settled(Buffer.concat(parts), type);
   }
 
-  /** The message as compilers write it: sorted by number, with each value in one piece, and lists of numbers packed. */
+  /**
+   * Re-encodes a message as compilers do: sorted by field number, with split values merged and repeated numbers packed.
+   */
   private settled(bytes: Uint8Array, message: string): Uint8Array {
     const reader = new BinaryReader(bytes);
     const found = new Map<number, { wire: WireType; contents: Uint8Array[] }>();
@@ -92,7 +94,7 @@ export class OptionCodec {
     return writer.finish();
   }
 
-  /** Undefined if the option, or its value, has no meaning. */
+  /** Returns undefined for an unknown option or an invalid value. */
   private option(
     [part, ...more]: readonly OptionPart[],
     value: OptionValue,
@@ -153,7 +155,7 @@ export class OptionCodec {
     return this.member(message, { name: isExtension ? key.slice(1, -1) : key, isExtension }, scope);
   }
 
-  /** The options of an encoded message. The options of one's own come last. */
+  /** Decodes an options message. Custom options come last. */
   decode(bytes: Uint8Array, type: string): Option[] {
     const order = orderOf[type] ?? [];
     const place = ({ name, isExtension, number }: FoundMember): number => {
@@ -168,7 +170,7 @@ export class OptionCodec {
   private found(bytes: Uint8Array, message: string): FoundMember[] {
     const reader = new BinaryReader(bytes);
     const found = new Map<number, FoundMember>();
-    /** A message can come in several parts. */
+    /** A nested message may be split across several occurrences. */
     const parts = new Map<number, Uint8Array[]>();
     const known = this.membersOf(message);
     while (reader.pos < reader.len) {
@@ -246,7 +248,7 @@ export class OptionCodec {
     return { kind: 'map', entries: new Map(entries) };
   }
 
-  /** Of a map. */
+  /** Decodes a map entry. */
   private entry(bytes: Uint8Array, field: Field, scope: string): OptionValue {
     const reader = new BinaryReader(bytes);
     const entries = new Map<string, OptionValue>();
@@ -269,7 +271,7 @@ export class OptionCodec {
   }
 }
 
-/** The order in which Confluent's registry writes options, where it is not that of their numbers. */
+/** The order in which Confluent's registry writes options, where it differs from field number order. */
 const orderOf: Readonly<Partial<Record<string, readonly string[]>>> = {
   'google.protobuf.FileOptions': [
     'java_package',

@@ -27,7 +27,7 @@ import { newMessage } from './model.ts';
 import { unquoted } from './octets.ts';
 import { scalars } from './scalars.ts';
 
-/** The message with the options of a part of a file; undefined if it has none. */
+/** The options message of any descriptor element. */
 export type Options = NonNullable<
   | FileDescriptorProto['options']
   | DescriptorProto['options']
@@ -49,8 +49,8 @@ const labels: Readonly<Record<FieldDescriptorProto_Label, Label>> = {
 };
 
 /**
- * Reads a compiled file as Confluent's registry and Java clients do, so that its text is the same: types have full names,
- * and a map is the list of messages that the compiler made of it.
+ * Reads a descriptor as Confluent's registry and Java clients do, so that it prints identically: types are fully
+ * qualified, and maps stay repeated entry messages.
  */
 export function readCompiled(file: FileDescriptorProto, readOptions: ReadOptions): ProtoFile {
   return new CompiledReader(file, readOptions).file();
@@ -59,7 +59,7 @@ export function readCompiled(file: FileDescriptorProto, readOptions: ReadOptions
 class CompiledReader {
   private readonly compiled: FileDescriptorProto;
   private readonly options: ReadOptions;
-  /** Elsewhere, a field without a label is an optional one. */
+  /** Whether `optional` is written explicitly. Otherwise it is implied by a missing label. */
   private readonly hasOptionalLabels: boolean;
 
   constructor(compiled: FileDescriptorProto, options: ReadOptions) {

@@ -32,8 +32,8 @@ const optionsSchemas = {
 } as const satisfies Record<Options['$typeName'], DescMessage>;
 
 /**
- * Reads a schema, which is a .proto text or, from some clients, a compiled file in base64. If several dependencies have
- * the same name, the first one counts. Throws InvalidSchema.
+ * Parses .proto text, or a base64 descriptor as some clients send. The first of several dependencies with the same name
+ * wins. Throws InvalidSchema.
  */
 export function readSchema(schema: string, dependencies: readonly Dependency[]): Definitions {
   const references = new Map<string, ProtoFile>();
@@ -42,7 +42,7 @@ export function readSchema(schema: string, dependencies: readonly Dependency[]):
   return new Definitions(readFile(schema, references), references);
 }
 
-/** Whether a schema is a compiled file in base64, which some clients send. */
+/** Whether a schema is a base64 descriptor. */
 export function isCompiled(schema: string): boolean {
   return /^[A-Za-z0-9+/\s]+=*\s*$/.test(schema);
 }
@@ -63,7 +63,7 @@ function readFile(schema: string, references: ReadonlyMap<string, ProtoFile>): P
       const bytes = toBinary(optionsSchemas[options.$typeName] as DescMessage, options);
       return codec.decode(bytes, options.$typeName);
     });
-    // Names in a compiled file can be anything.
+    // Validate by reparsing, because a descriptor can contain arbitrary names.
     return readText(writeText(file));
   } catch (error) {
     throw new InvalidSchema(`neither a .proto text nor a compiled file: ${(error as Error).message}`);

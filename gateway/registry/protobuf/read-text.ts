@@ -22,7 +22,7 @@ import {
 } from './model.ts';
 import { Tokens } from './tokens.ts';
 
-/** Messages and values of options within each other. */
+/** The nesting limit for messages and option values. */
 const maxLevels = 200;
 const labels: ReadonlySet<string> = new Set(['optional', 'required', 'repeated'] satisfies Label[]);
 
@@ -34,7 +34,7 @@ export function readText(text: string): ProtoFile {
 class TextReader {
   private readonly tokens: Tokens;
   private level = 0;
-  /** Without a syntax, a file has that of proto2. */
+  /** A file without a syntax statement is proto2. */
   private needsLabels = true;
   private isProto3 = false;
 
@@ -62,7 +62,7 @@ class TextReader {
       if (word === 'message' || word === 'enum' || word === 'extend') this.definition(file);
       else if (tokens.takeIf('package')) {
         file.package = tokens.path();
-        // Names are looked for in each part.
+        // Bounded because name resolution visits each component.
         if (file.package.split('.').length > maxLevels)
           throw tokens.fault(`the package has more than ${maxLevels} parts`);
         tokens.take(';');
@@ -93,7 +93,7 @@ class TextReader {
     tokens.take(';');
   }
 
-  /** What can stand in a file and in a message. */
+  /** Parses a definition that may appear in a file or a message. */
   private definition(to: { messages: Message[]; enums: Enum[]; extensions: Extension[] }): void {
     const word = this.tokens.next();
     if (word === 'message') to.messages.push(this.message(this.tokens.name()));
@@ -306,7 +306,7 @@ class TextReader {
     return { kind: 'word', word: sign + tokens.next() };
   }
 
-  /** A value with fields. What is written several times is a list. */
+  /** Parses an aggregate value. Repeated keys become a list. */
   private entries(): Map<string, OptionValue> {
     const { tokens } = this;
     const entries = new Map<string, OptionValue>();
@@ -321,7 +321,7 @@ class TextReader {
     return entries;
   }
 
-  /** The name of an extension, or the address of a type. */
+  /** Parses an extension name or a type URL. */
   private bracketed(): string {
     let name = '';
     while (!this.tokens.takeIf(']')) {
@@ -332,7 +332,7 @@ class TextReader {
   }
 }
 
-/** The default and the name in JSON describe the field itself, and come after the options. */
+/** Moves `default` and `json_name`, which describe the field itself, after the real options. */
 function lastDescribed(options: readonly Option[]): Option[] {
   const isCalled = ({ name: [part, ...more] }: Option, wanted: string): boolean =>
     part!.name === wanted && !part!.isExtension && more.length === 0;

@@ -1,7 +1,7 @@
 import type { OptionValue } from './model.ts';
 import { bytesOfText } from './octets.ts';
 
-/** Plain types with their numbers in compiled files. */
+/** The scalar types and their descriptor type numbers. */
 export const scalars = {
   double: 1,
   float: 2,
@@ -40,7 +40,7 @@ const bitsOf: Readonly<Partial<Record<Scalar, number>>> = {
 
 export type ScalarValue = string | number | bigint | boolean | Uint8Array;
 
-/** A written value in the form that it has in a message; undefined if it has another type. */
+/** Converts a literal to a scalar value, or returns undefined on a type mismatch. */
 export function scalarValue(type: Scalar, value: OptionValue): ScalarValue | undefined {
   if (type === 'string' || type === 'bytes') return value.kind === 'text' ? bytesOfText(value.text) : undefined;
   if (value.kind !== 'word') return undefined;
@@ -58,7 +58,7 @@ export function scalarValue(type: Scalar, value: OptionValue): ScalarValue | und
   return bits === 32 ? Number(whole) : whole;
 }
 
-/** Also from octal and hexadecimal digits. */
+/** Parses a decimal, octal or hexadecimal integer. */
 export function wholeNumber(word: string): bigint | undefined {
   const [, sign, digits = ''] = /^(-?)(0[xX][\da-fA-F]+|\d+)$/.exec(word) ?? [];
   if (digits === '') return undefined;

@@ -2,11 +2,11 @@ import { InvalidSchema } from '../schema-format.ts';
 import { unquoted } from './octets.ts';
 
 const blank = /\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\//y;
-/** Names, numbers, texts and signs. A name may begin or end with a dot. */
+/** Names, numbers, strings and symbols. A name may start or end with a dot. */
 const token =
   /\.?[A-Za-z_][\w.]*|\.?\d[\w.]*(?:(?<=[eE])[+-]\d+)?|"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"|'[^'\\\n]*(?:\\[^\n][^'\\\n]*)*'|\S/y;
 
-/** The meaningful parts of a .proto text, one after the other. */
+/** A tokenizer for .proto text. */
 export class Tokens {
   /** Empty at the end. */
   current = '';
@@ -19,7 +19,7 @@ export class Tokens {
     this.next();
   }
 
-  /** Returns the current token, and goes on to the next. */
+  /** Returns the current token and advances. */
   next(): string {
     const passed = this.current;
     this.at = this.end;
@@ -41,13 +41,13 @@ export class Tokens {
     if (!this.takeIf(wanted)) throw this.fault(`"${wanted}" is expected`);
   }
 
-  /** The name of something new. */
+  /** Reads an unqualified identifier. */
   name(): string {
     if (!/^[A-Za-z_]\w*$/.test(this.current)) throw this.fault('a name is expected');
     return this.next();
   }
 
-  /** Names with dots between them, and perhaps one before them. */
+  /** Reads a dotted name, with an optional leading dot. */
   path(): string {
     if (!/^\.?[A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*$/.test(this.current)) throw this.fault('a name is expected');
     return this.next();
@@ -67,7 +67,7 @@ export class Tokens {
     return this.current.startsWith('"') || this.current.startsWith("'");
   }
 
-  /** One or several texts, which are one. */
+  /** Reads and concatenates adjacent string literals. */
   quoted(): string {
     let whole = '';
     do {
@@ -77,7 +77,7 @@ export class Tokens {
     return whole;
   }
 
-  /** Names the line, because people look for it there. */
+  /** Builds a syntax error with the line number. */
   fault(reason: string): InvalidSchema {
     const line = this.text.slice(0, this.at).split('\n').length;
     const found = this.current === '' ? 'the end' : `"${this.current.slice(0, 100)}"`;

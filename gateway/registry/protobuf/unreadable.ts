@@ -3,7 +3,7 @@ import type { Definitions } from './definitions.ts';
 import { type Field, isMapEntry, type Label, type Message } from './model.ts';
 import { type Definition, nameIn } from './name-table.ts';
 
-/** Scalars that can be read as each other, because they have the same form on the wire. */
+/** Groups of wire-compatible scalar types. */
 const sameForm = [
   ['int32', 'uint32', 'int64', 'uint64', 'bool', 'enum'],
   ['sint32', 'sint64'],
@@ -18,8 +18,8 @@ const formOf: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Why a reader with one schema could misread data of the other; empty if it could not. The rules are those of Confluent's
- * registry, also where Protobuf's own guide is stricter or laxer: a schema that could follow another there can do it here.
+ * The reasons why the reader schema could misread the writer's data. The rules follow Confluent's registry even where
+ * Protobuf's guide differs, so that any change accepted there is accepted here.
  */
 export function unreadableByProtobuf(reader: Definitions, writer: Definitions): Incompatibility[] {
   const comparison = new Comparison(reader, writer);
@@ -27,7 +27,7 @@ export function unreadableByProtobuf(reader: Definitions, writer: Definitions): 
   return comparison.found;
 }
 
-/** A type as it is used. Names in it are those of `scope`. */
+/** A type reference, resolved in `scope`. */
 interface Used {
   readonly type: string;
   readonly keyType: string | null;
@@ -51,7 +51,7 @@ class Comparison {
   readonly found: Incompatibility[] = [];
   private readonly reader: Definitions;
   private readonly writer: Definitions;
-  /** Messages may contain each other in any number, so they are compared one after the other. */
+  /** A work queue replaces recursion, because messages can reference each other to any depth. */
   private readonly waiting: Pair[] = [];
   private readonly compared = new Map<Message, Set<Message>>();
 
@@ -112,7 +112,7 @@ class Comparison {
       if (next !== undefined) {
         this.types(usedBy(next.field, reader.fullName), usedBy(field, writer.fullName), `${path}/${number}`);
       } else if (oneof !== null) {
-        // A oneof can go as a whole.
+        // Removing a whole oneof is allowed.
         if (isInUse.has(oneof)) this.tell('ONEOF_FIELD_REMOVED', at, `${field.name} was removed from the oneof`);
       } else if (field.label === 'required')
         this.tell('REQUIRED_FIELD_REMOVED', at, `${field.name} was required and has been removed`);
@@ -123,7 +123,7 @@ class Comparison {
     }
   }
 
-  /** Fields of a oneof exclude each other. Fields that did not before may both have been written. */
+  /** Oneof fields are mutually exclusive, but old data may set several fields that were independent then. */
   private exclusions(reader: Message, before: Members, path: string): void {
     for (const { name, fields } of reader.oneofs) {
       const known = fields.flatMap(({ number }) => before.get(number) ?? []);
@@ -156,7 +156,7 @@ class Comparison {
       return;
     }
     const labels = [reader.label, writer.label];
-    // Confluent's registry compares only labels that are written.
+    // Confluent's registry compares only explicit labels.
     if (form === formOf.get('string') || labels.includes(null) || reader.label === writer.label) return;
     this.tell('FIELD_NUMERIC_LABEL_CHANGED', path, `the field is ${reader.label}, and was ${writer.label}`);
   }
@@ -206,7 +206,7 @@ function plainly(type: string, { scope }: Used): Used {
   return { type, keyType: null, label: null, scope };
 }
 
-/** Some clients send a map as the list of messages that compilers make of it. */
+/** Some clients send a map as its repeated entry message. */
 function asMap(used: Used, definitions: Definitions): Used {
   if (used.keyType !== null || formOf.has(used.type)) return used;
   const found = definitions.find(used.type, used.scope);

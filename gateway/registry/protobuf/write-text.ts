@@ -17,8 +17,8 @@ import {
 import { quoted } from './octets.ts';
 
 /**
- * Writes the text of a file in the layout that Confluent's registry and Java clients have. Programs compare these texts,
- * and digests are computed of them, so each blank counts.
+ * Prints a file in the layout of Confluent's registry and Java clients. The text is compared and hashed, so whitespace
+ * must match exactly.
  */
 export function writeText(file: ProtoFile): string {
   const writer = new TextWriter();

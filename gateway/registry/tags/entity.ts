@@ -1,7 +1,7 @@
 export const entityTypes = ['sr_record', 'sr_field'] as const;
 export type EntityType = (typeof entityTypes)[number];
 
-/** The tags of a record or field, as requests and responses have them. */
+/** A record's or field's tags, in the API's format. */
 export interface SchemaTags {
   readonly schemaEntity: { readonly entityPath: string; readonly entityType: EntityType };
   readonly tags: readonly string[];

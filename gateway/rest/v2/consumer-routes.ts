@@ -77,7 +77,7 @@ export function consumerRoutes(
   ];
 }
 
-/** Whether the request comes from another address than the one by which brokers know the consumer. */
+/** Whether the request comes from a different address than the one forwarded for the consumer. */
 function hasMoved({ connection: { address } }: Consumer): boolean {
   return address !== null && address !== Caller.current?.address;
 }
@@ -145,7 +145,7 @@ async function read(
       40601,
       'The requested embedded data format does not match the deserializer for this consumer instance',
     );
-  // Clients send -1 for "as usual".
+  // Clients send -1 for the default.
   const limitOf = (name: string, usual: number, max: number): number => {
     const wanted = call.count(name) ?? -1;
     return Math.min(wanted < 0 ? usual : wanted, max);
@@ -166,8 +166,8 @@ async function read(
 }
 
 /**
- * The records before the first that is not of the consumer's format. The next read returns what is wrong with that one,
- * and the read after it goes on after it.
+ * Decodes records up to the first that does not match the consumer's format. The next read reports that error, and the
+ * following read skips the record.
  */
 async function decoded(payloads: Payloads, consumer: Consumer, records: readonly ReadRecord[]): Promise<object[]> {
   const { format } = consumer.settings;

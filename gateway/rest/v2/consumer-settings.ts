@@ -8,7 +8,7 @@ const defaultWaitMs = 1000;
 export const maxWaitMs = 60_000;
 const maxInt = 2 ** 31 - 1;
 
-/** A request to make a consumer. `id`, `responseMinBytes` and `requestWaitMs` are older names. */
+/** A request to create a consumer. `id`, `responseMinBytes` and `requestWaitMs` are legacy names. */
 export const newConsumer = object({
   id: optional(text),
   name: optional(text),
@@ -43,7 +43,7 @@ export function consumerSettings(group: string, fields: Partial<ValueOf<typeof n
   };
 }
 
-/** Clients send -1 for "as usual". */
+/** Clients send -1 for the default. */
 function numberOf(
   fields: Partial<ValueOf<typeof newConsumer>>,
   name: keyof typeof fields,

@@ -1,4 +1,4 @@
-/** What transactions left in a directory of Apache Kafka's, as Apache Kafka's consumer reads it here. */
+/** Apache Kafka's consumer reads transactional records from a directory that Apache Kafka wrote and Millrace serves. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -14,7 +14,7 @@ import { waitTimeoutMs } from '../support/nodes/until.ts';
 const tools = new ApacheTools();
 after(() => tools.close());
 
-/** Long ones are sent from their file. */
+/** Large values are sent directly from the file. */
 const value = (text: string): string => text.padEnd(40_000, '.');
 
 async function produce(brokers: string[]): Promise<void> {
@@ -35,7 +35,7 @@ async function produce(brokers: string[]): Promise<void> {
   await producer.disconnect();
 }
 
-/** What Apache Kafka wrote is shown by our kafka-dump-log.sh as by Apache's. */
+/** Checks that both versions of kafka-dump-log.sh print the same for Apache Kafka's files. */
 async function compareDumpsOf(directory: string): Promise<void> {
   const table = {
     '--print-data-log': filesBelow(directory, '.log', 'paid'),
@@ -59,7 +59,7 @@ async function compareDumpsOf(directory: string): Promise<void> {
   }
 }
 
-test('records of aborted transactions are not seen by who reads what is committed', async (t) => {
+test('a read_committed consumer does not see aborted records', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
   const properties = { 'transaction.state.log.replication.factor': '1', 'transaction.state.log.min.isr': '1' };

@@ -7,7 +7,7 @@ function one(label: string, key: number, version: number, message: object): Diff
   return { label, key, version, message };
 }
 
-/** The filter that all entries fit. */
+/** A filter that matches every ACL. */
 export const anyAcl = {
   resourceTypeFilter: 1,
   resourceNameFilter: null,
@@ -76,7 +76,7 @@ const hosts: readonly string[] = [
   ...randomHosts(300),
 ];
 
-/** Texts of the letters of networks, some of which are networks. */
+/** Random strings built from parts of CIDR notation, some of which are valid networks. */
 function randomHosts(count: number): string[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1276));
   const parts = ['10.0.0.1', '10.0.0.0', '2001:db8', '::', ':', '1', 'f', '.', '/', '/8', '/64', '/32', '[', ']'];

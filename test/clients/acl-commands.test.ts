@@ -1,4 +1,4 @@
-/** `kafka-acls` beside Apache Kafka's, on one node: each shows what the other adds. */
+/** Compares `kafka-acls` with Apache Kafka's on one node. Each lists the ACLs that the other adds. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools } from '../support/apache/apache-tools.ts';

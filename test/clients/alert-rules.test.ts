@@ -1,4 +1,4 @@
-/** Alerts that are tried without a cluster. */
+/** Alert rules that are tested without a cluster. */
 import './monitoring/backup-alert.ts';
 import './monitoring/mirror-alerts.ts';
 import './monitoring/tier-alert.ts';

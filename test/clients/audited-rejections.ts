@@ -1,13 +1,13 @@
 /** The rejections in the audit logs of Apache Kafka and of Millrace, as texts like `DESCRIBE TOPIC orders`. */
 import { readFileSync } from 'node:fs';
 
-/** From what a node of Apache Kafka printed; `javaFlags` make it print rejections. */
+/** Parses Apache Kafka's output, in which `javaFlags` enables the logging of denials. */
 export function errorsOfApache(output: string): string[] {
   const line = / is Denied operation = (\w+) from host = \S+ on resource = (\w+):LITERAL:(.*) for request = /g;
   return Array.from(output.matchAll(line), ([, operation, type, name]) => textOf(operation!, type!, name!));
 }
 
-/** From the file of `millrace.audit.log`. */
+/** Parses the file at `millrace.audit.log`. */
 export function errorsOfMillrace(file: string): string[] {
   const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
   return lines.map((line) => {

@@ -40,7 +40,7 @@ function leads(client: Client, topic: string, node: number, inSyncCount: number)
   });
 }
 
-test('a backup goes on when the leader dies, and drops what an unclean election has replaced', async (t) => {
+test('a backup continues when the leader dies, and drops records that an unclean election has replaced', async (t) => {
   const { cluster, client } = await threeNodes(t);
   const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }];
   const configs = [{ name: 'unclean.leader.election.enable', value: 'true' }];
@@ -74,7 +74,7 @@ test('a backup goes on when the leader dies, and drops what an unclean election 
   assert.match(textOf(await backups.place.segments.fetchIndex(last, 'leaderEpoch')), /^0\n2\n0 0\n\d+ 200\n$/);
 });
 
-test('transactions over three brokers are whole', async (t) => {
+test('transactions across three brokers are backed up atomically', async (t) => {
   const { cluster } = await threeNodes(t);
   await transactionsAreWhole(() => connect({ bootstrap: cluster.bootstrap() }), byLength(3, 30));
 });

@@ -11,7 +11,7 @@ import './backup/visibility.ts';
 import { node } from './backup/node.ts';
 import { transactionsAreWhole } from './backup/transactions.ts';
 
-test('a transaction is in a backup whole and with its offsets, or not at all', () =>
+test('a transaction is backed up atomically, together with its offsets', () =>
   transactionsAreWhole(
     () => connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN') }),
     byLength(8, 100),

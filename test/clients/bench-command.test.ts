@@ -205,7 +205,7 @@ async function roundWith(t: TestContext, fault: () => Promise<void>) {
   return generator.finish();
 }
 
-test('a node that stalls pays for every record that became due meanwhile', async (t) => {
+test('a stall counts in the latency of every record that became due during it', async (t) => {
   const { endToEndLatency } = await roundWith(t, async () => {
     process.kill(node.pid, 'SIGSTOP');
     await sleep(500).finally(() => process.kill(node.pid, 'SIGCONT'));
@@ -234,7 +234,7 @@ test('a round without acks=all lasts until its records can be read', async (t) =
   assert.ok(replicationSeconds > 0 && consume.records === produce.records);
 });
 
-test('it asks before it saturates a cluster with other topics, and leaves those alone', async (t) => {
+test('the bench asks before it saturates a cluster with other topics, and leaves them alone', async (t) => {
   await client.admin.createTopic({ name: 'orders' });
   t.after(() => client.admin.deleteTopic('orders'));
   await until(async () => (await client.admin.topics()).join() === 'orders');
@@ -259,7 +259,7 @@ test('Ctrl-C deletes the topics of the run', async () => {
   await untilNoTopics();
 });
 
-test('what the cluster refuses is one line, and leaves no topic', async () => {
+test('a cluster error is reported in one line, and leaves no topic behind', async () => {
   for (const [words, cause] of [
     ['--replicas 2', /2 replicas need more than the 1 broker/],
     ['--topic-config no.such=1', /INVALID_CONFIG/],
@@ -284,7 +284,7 @@ test('the growth of another cluster stops at the latency limit', async () => {
   await untilNoTopics();
 });
 
-test('a node with 20,000 partitions takes records in them after a restart and after kill -9', async (t) => {
+test('a node with 20,000 partitions accepts records after a restart and after kill -9', async (t) => {
   const directory = tempDirFor(t);
   const { measurements } = await reportOf(`partitions 20000 --steps 2 --in-use 50 --dir ${directory}`);
   assert.deepEqual(
@@ -295,7 +295,7 @@ test('a node with 20,000 partitions takes records in them after a restart and af
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test('three nodes lose one, take it back and restart, at each partition count', async () => {
+test('a three-node cluster loses a node, recovers it and restarts, at each partition count', async () => {
   const [counts, more] = byLength(['30', ''], ['30 3000', ' --reassign 10']);
   const { measurements } = await reportOf(`partitions ${counts} --nodes 3 --steps 1 --in-use 9${more}`);
   const figures = summaryOf(measurements.at(-1)!);

@@ -106,7 +106,7 @@ test('a fleet on the nodes of two installations reports the CPU time and memory 
     assert.ok(figures['broker CPU cores'] >= 0 && figures['broker memory MB'] > 0);
 });
 
-test('every neighbour does its work, and what it could not do is reported', async () => {
+test('every neighbour load runs, and its failures are reported', async () => {
   const { measurements, warnings } = await reportOf(`neighbours --intensity 0.05 ${server} ${brief} --seconds 0.1`);
   assert.equal(measurements.length, 7);
   for (const each of measurements.slice(1)) {
@@ -118,7 +118,7 @@ test('every neighbour does its work, and what it could not do is reported', asyn
   assert.match(warnings.join(), /probably still in the page cache.*the log cleaner did not run/);
 });
 
-test('producers go on writing while the consumers drain a backlog', async () => {
+test('producers keep writing while the consumers drain a backlog', async () => {
   const [drained] = (await reportOf(`backlog --backlog 10MB --rate 500 --partitions 3 ${server} ${brief}`))
     .measurements;
   const figures = summaryOf(drained);
@@ -151,13 +151,13 @@ test('a report names throttling, the payload, its compression ratio and the prod
   }
 });
 
-test('it asks before it loads a cluster whose other topics are hidden from the user', async () => {
+test('the bench asks before it loads a cluster whose other topics are hidden from the user', async () => {
   const { code, stderr } = await bench(`produce ${server} ${brief}`);
   assert.equal(code, 1);
   assert.match(stderr, /may have topics that ACLs hide.*Nothing was measured/s);
 });
 
-test('without Delete it stops after one partition, which the next run mentions', async () => {
+test('without Delete permission the bench stops after one partition, which the next run mentions', async () => {
   const allowed = (await describeAcls(admin))!.find(
     (acl) => acl.resourceType === aclResource.Topic && acl.operation === aclOperation.Delete,
   )!;
@@ -188,7 +188,7 @@ function processesWith(text: string): number[] {
   return lines.filter((line) => line.includes(text)).map((line) => Number.parseInt(line, 10));
 }
 
-test('its own node and directory are gone after kill -9', async (t) => {
+test("the bench's own node and directory are cleaned up after kill -9", async (t) => {
   const directory = tempDirFor(t);
   const child = spawnBench(`latency --rate 10 --seconds 600 --warm-up 0 --no-out --dir ${directory}`);
   await until(() => globSync('*/node-1/millrace-bench-*', { cwd: directory }).length > 0);

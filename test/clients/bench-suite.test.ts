@@ -1,4 +1,4 @@
-/** The bench suite end to end, as small as it can be: a node of ours, the sink, and the load between them. */
+/** A minimal end-to-end run of the bench suite against a Millrace node and the sink. */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const main = resolve(import.meta.dirname, '../../bench/main.ts');
 const bench = (...args: string[]) => runCommand(process.execPath, [main, ...args]);
 
-test('a tiny run against a node of ours and the sink: lines, a comparison, a page', async (t) => {
+test('a tiny run against Millrace and the sink yields result lines, a comparison and a page', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -52,10 +52,10 @@ test('a tiny run against a node of ours and the sink: lines, a comparison, a pag
   assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*produce batch=10 codec=lz4/);
 });
 
-test('one of two directories stalls, a tiny run: who writes there notices, heartbeats come through', async (t) => {
+test('in a tiny run with one of two directories stalling, its producers are delayed but heartbeats are not', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
-  // What is held up by the stalls is so every time. What else a machine does comes and goes.
+  // Delays caused by the stalls recur in every attempt, whereas machine noise does not.
   for (let attempt = 1; ; attempt++) {
     const results = join(directory, `results-${attempt}.jsonl`);
     const { code, stderr } = await bench(
@@ -85,7 +85,7 @@ test('one of two directories stalls, a tiny run: who writes there notices, heart
   }
 });
 
-test('the sink that stores what is produced and sends what is fetched from files responds too, and leaves nothing behind', async (t) => {
+test('the file-backed sink serves produces and fetches, and leaves nothing behind', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -114,7 +114,7 @@ test('the sink that stores what is produced and sends what is fetched from files
   assert.deepEqual(readdirSync(directory), ['results.jsonl']);
 });
 
-test('a tiny run against a cluster of ours: a load, a fail-over, and latency', async (t) => {
+test('a tiny run against a Millrace cluster measures load, failover and latency', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -130,7 +130,7 @@ test('a tiny run against a cluster of ours: a load, a fail-over, and latency', a
   assert.ok(produced > 0 && failedOver > 0, `${produced} records/s, ${failedOver} ms`);
 });
 
-test('groups: commits are taken, and members of both protocols share the partitions', async (t) => {
+test('groups: commits are accepted, and members of both protocols share the partitions', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -171,7 +171,7 @@ test('micro-benchmarks are a workload of the suite, and can be compared like the
   assert.match(compared.stdout, new RegExp(` ${figures.length} figures: 0 better, 0 worse`));
 });
 
-test('what cannot be done is one line and status 2; a regression is status 1 where that is asked for', async (t) => {
+test('an error gives one line and status 2, and a regression gives status 1 on request', async (t) => {
   for (const args of [
     ['--workload', 'none'],
     ['compare', 'a', 'b'],

@@ -1,6 +1,6 @@
 /**
- * Commands and tools on a broker of ours and one of Apache Kafka. Both start once: the files share them, in this order,
- * because the first three say which topics and groups there are.
+ * Commands and tools on a Millrace broker and an Apache Kafka broker, which all files share. The order matters, because
+ * the first three files assert which topics and groups exist.
  */
 import './beside-apache/api-versions.ts';
 import './beside-apache/admin-tools.ts';

@@ -3,7 +3,7 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { type Skippable, skipForWant } from '../support/nodes/skip.ts';
 
-/** A browser without a window; null if none is installed, and the test is skipped. */
+/** Starts a headless browser. If none is installed, skips the test and returns null. */
 export async function startBrowser(t: Skippable): Promise<Browser | null> {
   const executablePath = findProgram('chromium') ?? findProgram('google-chrome');
   if (executablePath === null) {
@@ -14,14 +14,14 @@ export async function startBrowser(t: Skippable): Promise<Browser | null> {
   return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
 }
 
-/** A folder for pictures of the pages, to look at them. */
+/** An optional directory for screenshots. */
 export const pictures = process.env.MILLRACE_PICTURES;
 
 export async function picture(page: Page, name: string): Promise<void> {
   if (pictures !== undefined) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true });
 }
 
-/** Responds to the console's request, and returns its text. */
+/** Clicks a button in the console's dialog, and returns the dialog's text. */
 export async function respond(page: Page, button: string): Promise<string> {
   const request = page.getByRole('dialog');
   const text = await request.innerText();

@@ -1,4 +1,4 @@
-/** What `npm ci` bundles is the broker too: its threads and background jobs find their modules. */
+/** The bundle from `npm ci` is a complete broker, whose threads and background jobs find their modules. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

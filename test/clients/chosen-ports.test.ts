@@ -1,4 +1,4 @@
-/** Listeners with port 0: the system chooses their ports, and the node tells them to clients and other nodes. */
+/** The OS chooses the ports of listeners with port 0, and the node advertises them to clients and other nodes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
@@ -24,7 +24,7 @@ for (const [quorum, properties] of Object.entries({
   'voters in the log': anyPort,
   'configured voters': { ...anyPort, 'controller.quorum.voters': '1@127.0.0.1:0' },
 })) {
-  test(`with port 0 every thread serves the port that clients are told, also after a restart (${quorum})`, async (t) => {
+  test(`with port 0 every thread serves the advertised port, even after a restart (${quorum})`, async (t) => {
     const node = await startMillrace({ properties }, t);
     for (const expected of [0, 1]) {
       const port = servedPort(node);

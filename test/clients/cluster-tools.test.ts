@@ -21,7 +21,7 @@ interface Line {
   readonly isr: number[];
 }
 
-/** As any broker tells it, or the one of that id. */
+/** Describes the topic through broker `id`, or through any broker. */
 async function describe(cluster: TestCluster, topic: string, id?: number): Promise<Line[]> {
   await cluster.informed();
   const at = ['--bootstrap-server', cluster.bootstrap(id)];
@@ -58,7 +58,7 @@ test("Apache Kafka's tools on a cluster of three: topics, the quorum, a stopped 
   const replication = await run(tool.metadataQuorum, 'describe', '--replication');
   assert.equal(replication.match(/Follower/g)?.length, 2, replication);
 
-  // What a broker led goes to others when it is stopped, and comes back by an election of preferred leaders.
+  // A stopped broker loses its leaderships, and regains them in a preferred leader election.
   const stopped = [1, 2, 3].find((id) => id !== leader)!;
   await cluster.node(stopped).stop();
   const without = await describe(cluster, 'spread', leader);
@@ -72,7 +72,7 @@ test("Apache Kafka's tools on a cluster of three: topics, the quorum, a stopped 
   const elected = await describe(cluster, 'spread');
   assert.ok(elected.every((line) => line.leader === line.replicas[0]));
 
-  // One partition moves from three replicas to one that was its last.
+  // Reduce one partition from three replicas to just its last one.
   const home = makeTempDir('millrace-reassign-');
   t.after(() => removeTempDir(home));
   const file = join(home, 'plan.json');
@@ -106,7 +106,7 @@ interface LogDirsOfBroker {
   readonly logDirs: readonly { readonly partitions: readonly { readonly partition: string }[] }[];
 }
 
-/** The tool says what it does, and then a line of JSON. */
+/** The tool prints progress messages, and then a line of JSON. */
 function logDirsIn(text: string): readonly LogDirsOfBroker[] {
   const line = text.split('\n').find((each) => each.startsWith('{'));
   assert.ok(line !== undefined, text);

@@ -23,30 +23,33 @@ const members: readonly Member[] = ids.map((id) => ({
 }));
 const cluster = await TestCluster.start(members, { after });
 
-test('three nodes are one cluster, whichever of them is asked', async (t) => {
+test('three nodes behave as one cluster, whichever node a client uses', async (t) => {
   const ports = ids.map((id) => cluster.portOf(id));
   const leader = await leaderOfQuorum(ports[0]!);
   for (const port of ports) assert.equal(await leaderOfQuorum(port), leader);
 
-  await t.test('a topic that one makes is there when it responds, and soon on all; each leads its share', async () => {
-    for (const [index, port] of ports.entries()) {
-      const name = `made-by-${ids[index]}`;
-      await createTopic(port, name, 6);
-      const own = (await metadata(port, name)).topics[0]!;
-      assert.equal(own.errorCode, 0, 'the broker that made it knows it');
-      for (const other of ports) {
-        const seen = await eventually(async () => {
-          const [topic] = (await metadata(other, name)).topics;
-          return topic!.errorCode === 0 ? topic : undefined;
-        }, `${name} on ${other}`);
-        assert.equal(seen.topicId, own.topicId);
-        assert.deepEqual(new Set(seen.partitions.map(({ leaderId }) => leaderId)), new Set(ids));
+  await t.test(
+    'a new topic is visible on the creating broker at once and on the others soon, with balanced leaders',
+    async () => {
+      for (const [index, port] of ports.entries()) {
+        const name = `made-by-${ids[index]}`;
+        await createTopic(port, name, 6);
+        const own = (await metadata(port, name)).topics[0]!;
+        assert.equal(own.errorCode, 0, 'the broker that made it knows it');
+        for (const other of ports) {
+          const seen = await eventually(async () => {
+            const [topic] = (await metadata(other, name)).topics;
+            return topic!.errorCode === 0 ? topic : undefined;
+          }, `${name} on ${other}`);
+          assert.equal(seen.topicId, own.topicId);
+          assert.deepEqual(new Set(seen.partitions.map(({ leaderId }) => leaderId)), new Set(ids));
+        }
       }
-    }
-    assert.equal(await requestTopic(ports[1]!, 'made-by-1', 1), errorCode.TOPIC_ALREADY_EXISTS);
-  });
+      assert.equal(await requestTopic(ports[1]!, 'made-by-1', 1), errorCode.TOPIC_ALREADY_EXISTS);
+    },
+  );
 
-  await t.test('all brokers are told of, and any of them passes as controller', async () => {
+  await t.test('all brokers are advertised, and any of them can be reported as the controller', async () => {
     const controllers = new Set<number>();
     for (let asked = 0; asked < 30 || (controllers.size < ids.length && asked < 3000); asked++) {
       const port = ports[asked % 3]!;
@@ -60,7 +63,7 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     assert.deepEqual(controllers, new Set(ids));
   });
 
-  await t.test('a topic is deleted by way of any broker', async () => {
+  await t.test('a topic can be deleted through any broker', async () => {
     for (const [index, port] of ports.entries()) {
       const name = `made-by-${ids[index]}`;
       const topics = [{ name, topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }];
@@ -70,7 +73,7 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     }
   });
 
-  await t.test('configs of a broker are changed by way of it', async () => {
+  await t.test("a broker's configs are changed through that broker", async () => {
     const configs = [{ name: 'log.cleaner.threads', configOperation: 0, value: '2' }];
     for (const [index, port] of ports.entries()) {
       const resources = ids.map((id) => ({ resourceType: 4, resourceName: String(id), configs }));
@@ -85,7 +88,7 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     }
   });
 
-  await t.test('producer ids are given once', async () => {
+  await t.test('producer IDs are unique', async () => {
     const given = new Set<bigint>();
     for (let asked = 0; asked < 30; asked++) {
       const request = { transactionalId: null, transactionTimeoutMs: 0, producerId: -1n, producerEpoch: -1 };
@@ -96,62 +99,65 @@ test('three nodes are one cluster, whichever of them is asked', async (t) => {
     assert.equal(given.size, 30);
   });
 
-  await t.test('groups have their coordinators on all brokers, and others say that they are not', async () => {
-    await createTopic(ports[0]!, 'read-by-groups', 1);
-    const groups = Array.from({ length: 24 }, (_, index) => `group-${index}`);
-    const coordinators = new Map<string, number>();
-    for (const group of groups) {
-      const found = await eventually(async () => {
-        const response = await callOnce<FindCoordinatorResponse>(ports[0]!, apiKey.FindCoordinator, 4, {
-          keyType: 0,
-          coordinatorKeys: [group],
-        });
-        return response.coordinators[0]!.errorCode === 0 ? response.coordinators[0] : undefined;
-      }, `the coordinator of ${group}`);
-      assert.equal(found.port, cluster.portOf(found.nodeId));
-      coordinators.set(group, found.nodeId);
-    }
-    assert.deepEqual(new Set(coordinators.values()), new Set(ids));
-    await cluster.informed();
-    const commit = (group: string): object => ({
-      groupId: group,
-      generationIdOrMemberEpoch: -1,
-      memberId: '',
-      topics: [
-        { name: 'read-by-groups', partitions: [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: '' }] },
-      ],
-    });
-    for (const [group, coordinator] of coordinators) {
-      for (const id of ids) {
-        const code = await eventually(async () => {
-          const response = await callOnce<{ topics: { partitions: { errorCode: number }[] }[] }>(
-            cluster.portOf(id),
-            apiKey.OffsetCommit,
-            7,
-            commit(group),
-          );
-          const found = response.topics[0]!.partitions[0]!.errorCode;
-          return found === errorCode.COORDINATOR_LOAD_IN_PROGRESS ? undefined : found;
-        }, `a response from ${group}`);
-        assert.equal(code, id === coordinator ? 0 : errorCode.NOT_COORDINATOR, `${group} on ${id}`);
+  await t.test(
+    'group coordinators are spread over all brokers, and the other brokers return NOT_COORDINATOR',
+    async () => {
+      await createTopic(ports[0]!, 'read-by-groups', 1);
+      const groups = Array.from({ length: 24 }, (_, index) => `group-${index}`);
+      const coordinators = new Map<string, number>();
+      for (const group of groups) {
+        const found = await eventually(async () => {
+          const response = await callOnce<FindCoordinatorResponse>(ports[0]!, apiKey.FindCoordinator, 4, {
+            keyType: 0,
+            coordinatorKeys: [group],
+          });
+          return response.coordinators[0]!.errorCode === 0 ? response.coordinators[0] : undefined;
+        }, `the coordinator of ${group}`);
+        assert.equal(found.port, cluster.portOf(found.nodeId));
+        coordinators.set(group, found.nodeId);
       }
-    }
-    const listed: string[] = [];
-    for (const port of ports) {
-      const response = await callOnce<ListGroupsResponse>(port, apiKey.ListGroups, 4, { statesFilter: [] });
-      listed.push(...response.groups.map(({ groupId }) => groupId));
-    }
-    assert.deepEqual(listed.sort(), [...groups].sort());
-  });
+      assert.deepEqual(new Set(coordinators.values()), new Set(ids));
+      await cluster.informed();
+      const commit = (group: string): object => ({
+        groupId: group,
+        generationIdOrMemberEpoch: -1,
+        memberId: '',
+        topics: [
+          { name: 'read-by-groups', partitions: [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: '' }] },
+        ],
+      });
+      for (const [group, coordinator] of coordinators) {
+        for (const id of ids) {
+          const code = await eventually(async () => {
+            const response = await callOnce<{ topics: { partitions: { errorCode: number }[] }[] }>(
+              cluster.portOf(id),
+              apiKey.OffsetCommit,
+              7,
+              commit(group),
+            );
+            const found = response.topics[0]!.partitions[0]!.errorCode;
+            return found === errorCode.COORDINATOR_LOAD_IN_PROGRESS ? undefined : found;
+          }, `a response from ${group}`);
+          assert.equal(code, id === coordinator ? 0 : errorCode.NOT_COORDINATOR, `${group} on ${id}`);
+        }
+      }
+      const listed: string[] = [];
+      for (const port of ports) {
+        const response = await callOnce<ListGroupsResponse>(port, apiKey.ListGroups, 4, { statesFilter: [] });
+        listed.push(...response.groups.map(({ groupId }) => groupId));
+      }
+      assert.deepEqual(listed.sort(), [...groups].sort());
+    },
+  );
 });
 
-test('the active controller is killed: the others go on, and it comes back as one of them', async () => {
+test('the cluster survives a kill of the active controller, which then rejoins', async () => {
   const first = await leaderOfQuorum(cluster.portOf(1));
   const others = ids.filter((id) => id !== first);
   const [asked] = others;
   const port = cluster.portOf(asked!);
   await createTopic(port, 'before', 3);
-  // A request is on its way to the controller when that dies.
+  // A request is in flight when the controller dies.
   const midway = requestTopic(port, 'midway', 3);
   await cluster.node(first).kill();
   const code = await midway;
@@ -172,7 +178,7 @@ test('the active controller is killed: the others go on, and it comes back as on
   await createTopic(cluster.portOf(first), 'again', 1);
 });
 
-test('a broker that is stopped lets its leaderships go first, and clients are not told of it any longer', async () => {
+test('a stopping broker first gives up its leaderships, and is then no longer advertised', async () => {
   for (const id of [3, 2]) {
     const left = ids.filter((each) => each < id);
     await cluster.node(id).stop();
@@ -182,7 +188,7 @@ test('a broker that is stopped lets its leaderships go first, and clients are no
         return response.brokers.every(({ brokerId }) => left.includes(brokerId as never)) ? true : undefined;
       }, `${id} is gone on ${each}`);
     }
-    // Two of three still are a quorum.
+    // Two of three nodes are still a majority.
     if (id === 3) await createTopic(cluster.portOf(1), 'without-3', 2);
     else break;
   }

@@ -21,14 +21,14 @@ const scripts = [
   'kafka-topics.sh',
 ];
 
-test('each script tells the release that it matches', async () => {
+test('each script prints the Kafka release that it matches', async () => {
   for (const script of scripts) {
     const { code, stdout, stderr } = await runScript(script, ['--version']);
     assert.deepEqual([code, stdout, stderr], [0, '4.4.0\n', ''], script);
   }
 });
 
-test('topics are made, described and changed; a reader that has seen enough ends the command quietly', async (t) => {
+test('topics are created, described and altered, and a closed output pipe ends the command quietly', async (t) => {
   const { bootstrap } = await startMillrace({}, t);
   const server = ['--bootstrap-server', bootstrap];
   const made = await runScript('kafka-topics.sh', [...server, '--create', '--topic', 'wide', '--partitions', '3000']);
@@ -47,7 +47,7 @@ test('topics are made, described and changed; a reader that has seen enough ends
   assert.equal(refused.stdout, "Error while executing topic command : Topic 'narrow' does not exist as expected\n");
 });
 
-test('a command waits for a broker that does not listen yet, for as long as a call may take', async (t) => {
+test('a command waits for a broker that is not listening yet, up to the API timeout', async (t) => {
   const [port, controllerPort] = await freePorts(2);
   const home = tempDirFor(t);
   const shortTimeout = join(home, 'short-timeout.properties');

@@ -1,4 +1,4 @@
-/** Compacted logs of ours under Apache Kafka, and its own under ours. */
+/** Apache Kafka and Millrace each use compacted logs that the other wrote. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -73,7 +73,7 @@ test('DumpLogSegments reads cleaned segments: every codec, transactions, tombsto
   assert.ok(control.size > 0, 'markers are left');
   await dump(directory, '.index', '--index-sanity-check');
   await dump(directory, '.index', '--verify-index-only');
-  // Its verification counts the times of records, and not those that batches without records keep.
+  // Its full verification uses record timestamps, and ignores those that empty batches retain.
   await dump(directory, '.timeindex', '--index-sanity-check');
 });
 
@@ -138,7 +138,7 @@ async function fewerThan(port: number, count: number): Promise<KeyedRecord[]> {
   }, `fewer than ${count} records are left`);
 }
 
-test('Apache Kafka goes on cleaning a directory of ours, and we one of its own', async (t) => {
+test("Apache Kafka and Millrace continue cleaning each other's directories", async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = join(tempDirFor(t), 'data');
   const node = await startMillrace({ directory: root, properties: quickCleaner }, t);
@@ -170,7 +170,7 @@ test('Apache Kafka goes on cleaning a directory of ours, and we one of its own',
   await produce(apache.port, [0, 4]);
   await fewerThan(apache.port, 500);
   await apache.stop();
-  // Of its logs only: its controller may say ERROR while it starts, when a request comes before it is active.
+  // Check only storage errors. The controller may log ERROR at startup if a request arrives before it is active.
   assert.doesNotMatch(apache.output(), /corrupt|uncleanable|\bERROR\b.*\(org\.apache\.kafka\.storage/i);
   const theirsUpTo = cleanedOffset(root);
   assert.ok(theirsUpTo > oursUpTo, `${theirsUpTo} after ${oursUpTo}`);

@@ -50,7 +50,7 @@ function batchesIn(root: string): Uint8Array[] {
   return names.sort().flatMap((name) => splitBatches(Uint8Array.from(readFileSync(join(directory, name)))));
 }
 
-/** All that a batch says, but for when its tombstones may go: that is counted from the moment of the cleaning. */
+/** A batch's contents without its delete horizon, which depends on the time of the cleaning. */
 function describe(batch: Uint8Array): object {
   const isPlain = !batchHasDeleteHorizon(batch, 0) && (batchAttributesOf(batch, 0) & 7) === 0;
   return {

@@ -1,4 +1,4 @@
-/** Config providers beside Apache Kafka's, with random values. */
+/** Compares config providers with Apache Kafka's, using random values. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

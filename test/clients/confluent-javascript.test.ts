@@ -26,7 +26,7 @@ const { AvroDeserializer, AvroSerializer, JsonDeserializer, JsonSerializer, Sche
 })();
 `;
 
-test('@confluentinc/schemaregistry registers schemas, writes by them and reads', async () => {
+test('@confluentinc/schemaregistry registers schemas, and serializes and deserializes with them', async () => {
   const cwd = packageFolder('@confluentinc/schemaregistry', '1.10.1');
   const url = `http://127.0.0.1:${await freePort()}`;
   await using _ = await startBroker({ properties: { 'millrace.http.listeners': url } });

@@ -301,7 +301,7 @@ const changes: Readonly<Record<string, object | undefined>> = {
   'PUT group/queue?name=mailers': { configs: { 'share.delivery.count.limit': '4' } },
 };
 
-test('changes are refused for read-only users, without ACLs, from other sites, and without their input', async () => {
+test('changes are rejected for read-only users, missing ACLs, cross-site requests and missing input', async () => {
   for (const [line, body] of Object.entries(changes)) {
     assert.match((await ask('reader', line, body)).body.message, /you have read-only access/, line);
     assert.equal((await ask('limited', line, body)).status, 403, line);

@@ -109,7 +109,7 @@ function orderOf(number: number) {
   return { key: `order-${number}`, value, headers: { 'trace-id': `t-${number}` } };
 }
 
-/** A consumer that reads so many records at a time. */
+/** A consumer that reads up to `maxRecords` at a time. */
 async function read(client: Client, group: string, maxRecords: number, signal: AbortSignal): Promise<void> {
   await using reader = client.reader({ topics: ['orders', 'payments'], group, from: 'earliest', autoCommitMs: 500 });
   while (!signal.aborted) {

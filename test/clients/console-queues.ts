@@ -12,7 +12,7 @@ import { waitTimeoutMs } from '../support/nodes/until.ts';
 interface Tour {
   readonly page: Page;
   readonly broker: Broker;
-  /** A text that must not become a part of the page. */
+  /** Text that the page must not interpret as HTML. */
   readonly markup: string;
   respond(page: Page, button: string): Promise<string>;
   picture(page: Page, name: string): Promise<void>;

@@ -30,7 +30,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
   });
   const problems: string[] = [];
   try {
-    // The server's zone is another one in most places, so a time that is read in the wrong zone is found.
+    // An unusual time zone exposes times that are parsed in the server's zone.
     const options = { baseURL: root, viewport: { width: 1280, height: 800 }, timezoneId: 'Asia/Kathmandu' };
     const page = await browser.newPage(options);
     page.on('pageerror', (error) => problems.push(String(error)));
@@ -41,7 +41,7 @@ test('from an empty broker to topics, records, groups, schemas and users', async
     await page.goto('/');
     await page.getByText('all healthy').waitFor();
     await picture(page, 'overview');
-    // Addresses that are typed by hand may be no valid text.
+    // A hand-typed URL may have invalid percent-encoding.
     await page.goto('/#/moves/%');
     await page.getByRole('heading', { name: 'Reassignments' }).waitFor();
     await open(page, 'Groups');
@@ -83,7 +83,7 @@ async function createTopics(page: Page): Promise<void> {
   for (const name of [longName, 'payments', 'orders']) {
     await creation.getByLabel('Name').fill(name);
     await creation.getByLabel('Partitions').fill('2');
-    // The keyboard is enough.
+    // The form works with the keyboard alone.
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name, exact: true }).waitFor();
   }
@@ -250,7 +250,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await picture(page, 'group');
   await page.getByRole('row', { name: 'orders 0 2 2' }).waitFor();
 
-  // Browsers take such a name for a step in a path.
+  // Browsers treat this name as a relative path segment.
   await page.evaluate(async () => {
     const body = JSON.stringify({ topic: 'payments', to: 'latest' });
     await fetch('/console/api/group/offsets?name=..', { method: 'POST', body });
@@ -277,7 +277,7 @@ async function followRecord(page: Page): Promise<void> {
   await picture(page, 'follow');
 }
 
-/** A gateway of its own looks at the topics more often than that of the broker. */
+/** Uses a separate gateway, which samples topics more often than the broker's. */
 async function seeHistory(page: Page, broker: Broker): Promise<void> {
   const bootstrap = broker.address;
   const silent = () => undefined;
@@ -418,7 +418,7 @@ async function changeQuotas(page: Page): Promise<void> {
   await page.getByText('No quotas yet').waitFor();
 }
 
-/** No page scrolls sideways on a telephone, even with long names, and the dark colours count. */
+/** No page scrolls sideways on a phone, even with long names, and dark mode applies. */
 async function fitsNarrowScreens(page: Page): Promise<void> {
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.setViewportSize({ width: 380, height: 800 });

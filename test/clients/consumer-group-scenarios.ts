@@ -136,7 +136,7 @@ async function offsets(node: Listener, group: string, { id: memberId, epoch }: M
   await node.say('offsets deleted', apiKey.OffsetDelete, 0, deletion(group, ['a', 'b', 'nope']));
 }
 
-/** A second member takes over partitions from the first, which gives them up before. */
+/** A second member takes over partitions after the first has revoked them. */
 async function together(node: Listener): Promise<void> {
   const group = 'consumers together';
   const [one, two, three] = membersOf(node, group);
@@ -177,7 +177,7 @@ async function together(node: Listener): Promise<void> {
   await three.leave();
 }
 
-/** Members with an instance id come back to their partitions. */
+/** Static members get their partitions back when they rejoin. */
 async function instances(node: Listener): Promise<void> {
   const group = 'consumer instances';
   const one = new Member(node, group, 'one');

@@ -134,7 +134,7 @@ async function transactions(node: Listener): Promise<void> {
   await one.leave();
 }
 
-/** A static member comes back with the other protocol, and the group changes with it. */
+/** A static member rejoins with the other protocol, which converts the group. */
 async function changers(node: Listener): Promise<void> {
   const group = 'consumer changers';
   const one = new Member(node, group, 'one');

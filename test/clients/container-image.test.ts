@@ -1,4 +1,4 @@
-/** The scripts of the container image without a container: below another root. shipped/image.ts runs the image itself. */
+/** Runs the image's scripts under a temporary root, without a container. shipped/image.ts runs the image itself. */
 import assert from 'node:assert/strict';
 import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Starts by scripts like those with which Testcontainers starts the images that ours stands in for. */
+/** Starts our image with scripts like those that Testcontainers uses for the images that it replaces. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { metadata } from '../support/clients/calls.ts';
@@ -8,7 +8,7 @@ import type { StartedProgram } from './shipped/started-program.ts';
 /** Runs a script for Bash in a new container that has this machine's network. */
 export type StartContainer = (t: TestContext, script: string, env: Readonly<Record<string, string>>) => StartedProgram;
 
-/** What all of them set, with ports of this machine in place of the container's. */
+/** The variables that all the scripts set, with host ports instead of the container's. */
 async function variables() {
   const [port, brokerPort, controllerPort] = await freePorts(3);
   const listeners = `PLAINTEXT://127.0.0.1:${port},BROKER://127.0.0.1:${brokerPort}`;
@@ -84,7 +84,7 @@ export KAFKA_ADVERTISED_LISTENERS=${advertised}
     await clusterIdFrom(start(t, script, common), /.*\[KafkaServer id=\d+\] started.*/, port);
   });
 
-  test('settings may follow the command, and one that makes no sense ends it with a sentence', async (t) => {
+  test('settings may follow the command, and an invalid one fails with a one-sentence error', async (t) => {
     if (!canStart(t)) return;
     const script = `/etc/kafka/docker/run KAFKA_NUM_PARTITIONS=many 2>&1 >/dev/null
 echo "status $?"

@@ -1,4 +1,4 @@
-/** Apache Kafka's image and ours make the same properties of the same variables. */
+/** Apache Kafka's image and ours derive the same properties from the same variables. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { containerProperties } from '../../cli/millrace/container/container-prop
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
-/** The least that it can change the levels in. */
+/** The smallest Log4j config in which Apache Kafka can change the levels. */
 const log4j = 'Configuration:\n  Loggers:\n    Root:\n      level: INFO\n    Logger: []\n';
 
 test('variables become the same properties as in the image of Apache Kafka', async (t) => {
@@ -46,7 +46,7 @@ test('variables become the same properties as in the image of Apache Kafka', asy
   });
   assert.equal(code, 0, stdout + stderr);
   const theirs = parseProperties(readFileSync(join(final!, 'server.properties'), 'utf8'));
-  // Keys of ours come on top: Apache Kafka has no gateway.
+  // Ignore Millrace's extra keys, since Apache Kafka has no gateway.
   const ours = [...parseProperties(containerProperties(environment, text))];
   assert.deepEqual(
     Object.fromEntries(ours.filter(([name]) => !name.startsWith('millrace.'))),

@@ -1,4 +1,4 @@
-/** The scenarios at a metadata.version from before eligible leaders: other records, and other rules for an ISR. */
+/** The controller scenarios at a metadata.version without ELR, which has different records and ISR rules. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
@@ -7,10 +7,10 @@ import { type ControllerScenario, runScenario } from '../support/apache/controll
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 import { controllerScenarios } from './controller-scenarios.ts';
 
-/** No session is over before its scenario is. */
+/** No session expires during a scenario. */
 const properties = { 'broker.session.timeout.ms': '600000' };
 const release = ['--release-version', '3.9-IV0'];
-/** What has nothing to do with the version, or asks for features that came later. */
+/** Scenarios that do not depend on the version, or that need later features. */
 const leftOut = [
   'registrations are refused for what they say',
   'features are supported by every node, or not at all',
@@ -32,7 +32,7 @@ after(async () => {
   await Promise.all([apache?.stop(), node?.end()]);
 });
 
-/** Last, for there is no way back. */
+/** Runs last, because the upgrade is irreversible. */
 const upgrade = async (scenario: ControllerScenario): Promise<void> => {
   const update = async (feature: string, maxVersionLevel: number, upgradeType: number) => {
     const featureUpdates = [{ feature, maxVersionLevel, upgradeType }];

@@ -6,7 +6,7 @@ import { runScenario } from '../support/apache/controller-scenario.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { controllerScenarios } from './controller-scenarios.ts';
 
-/** No session is over before its scenario is. */
+/** No session expires during a scenario. */
 const properties = { 'broker.session.timeout.ms': '600000' };
 let apache: ApacheKafka;
 let millrace: Millrace;
@@ -21,7 +21,7 @@ after(async () => {
 });
 
 for (const [title, scenario] of Object.entries(controllerScenarios)) {
-  test(`a controller responds and writes what Apache Kafka's does: ${title}`, async (t) => {
+  test(`the controller's responses and records match Apache Kafka's: ${title}`, async (t) => {
     if (!requireApacheKafka(t)) return;
     const theirs = await runScenario(scenario, apache);
     const ours = await runScenario(scenario, { ...millrace, logDirectory: millrace.directory });

@@ -17,7 +17,7 @@ after(async () => {
   await node?.[Symbol.asyncDispose]();
 });
 
-test("Apache's quorum tool asks the controller's listener who leads", async (t) => {
+test("Apache's quorum tool finds the leader through the controller listener", async (t) => {
   if (!requireApacheKafka(t)) return;
   const status = await tools.output(tool.metadataQuorum, [...bootstrap(), 'describe', '--status']);
   assert.match(status, /LeaderId:\s+1\n/);
@@ -27,7 +27,7 @@ test("Apache's quorum tool asks the controller's listener who leads", async (t) 
   assert.match(replicas, /^1\s+[\w-]{22}\s+\d+\s+0\s+.*Leader/m);
 });
 
-test("Apache's feature tool asks the controller's listener for levels and changes one", async (t) => {
+test("Apache's feature tool reads and changes levels through the controller listener", async (t) => {
   if (!requireApacheKafka(t)) return;
   const features = await tools.output(tool.features, [...bootstrap(), 'describe']);
   assert.match(features, /metadata\.version\s+SupportedMinVersion: 3\.3-IV3\s+SupportedMaxVersion: 4\.4-IV2/);
@@ -37,7 +37,7 @@ test("Apache's feature tool asks the controller's listener for levels and change
   assert.match(changed, /streams\.version .* FinalizedVersionLevel: 0/);
 });
 
-test("Apache's config tool changes and describes brokers by the controller's listener", async (t) => {
+test("Apache's config tool alters and describes brokers through the controller listener", async (t) => {
   if (!requireApacheKafka(t)) return;
   const all = [...bootstrap(), '--entity-type', 'brokers', '--entity-default'];
   await tools.output(tool.configs, [...all, '--alter', '--add-config', 'log.retention.ms=99999']);
@@ -52,7 +52,7 @@ test("Apache's config tool changes and describes brokers by the controller's lis
   );
 });
 
-test("Apache's cluster tool finds the controllers by the controller's listener", async (t) => {
+test("Apache's cluster tool finds the controllers through the controller listener", async (t) => {
   if (!requireApacheKafka(t)) return;
   const id = await tools.output(tool.cluster, ['cluster-id', ...bootstrap()]);
   assert.match(id, /Cluster ID: [\w-]{22}/);

@@ -43,12 +43,12 @@ async function ask<Res>(key: number, version: number, message: object): Promise<
   }
 }
 
-/** What a controller of Apache Kafka names: every API of its listener, in finished versions. */
+/** An Apache Kafka controller advertises the stable versions of every API of its listener. */
 const named = apiTable
   .filter(({ listeners }) => listeners.includes('controller'))
   .map(({ key, stableMinVersion, stableMaxVersion }) => [key, stableMinVersion, stableMaxVersion]);
 
-test("the controller's listener names every API that Kafka's names, at its versions", async () => {
+test("the controller listener advertises the same APIs and versions as Kafka's", async () => {
   const { apiKeys, errorCode: code } = await ask<ApiVersionsResponse>(apiKey.ApiVersions, 4, software);
   assert.equal(code, errorCode.NONE);
   assert.deepEqual(
@@ -66,7 +66,7 @@ test('a version of ApiVersions that is too new gets a response in version 0', as
   assert.deepEqual([response.readInt16BE(6), response.readInt16BE(8), response.readInt16BE(10)], [18, 0, 5]);
 });
 
-test('controllers are told to who asks for controllers, and no one else', async () => {
+test('controllers are listed only when controller endpoints are requested', async () => {
   const told = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
   assert.equal(told.errorCode, errorCode.NONE);
   assert.equal(told.controllerId, 1);
@@ -82,7 +82,7 @@ test('controllers are told to who asks for controllers, and no one else', async 
   assert.equal(other.errorCode, errorCode.UNSUPPORTED_ENDPOINT_TYPE);
 });
 
-test("a topic that is created by the controller's listener is served by the broker's", async () => {
+test('a topic created through the controller listener is served by the broker listener', async () => {
   const topics = [{ name: 'by-the-controller', numPartitions: 3, replicationFactor: 1 }];
   const created = await ask<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
   assert.deepEqual(
@@ -98,7 +98,7 @@ test("a topic that is created by the controller's listener is served by the brok
   assert.equal(metadata.topics[0].partitions.length, 3);
 });
 
-test("the controller's listener closes what sends an API, a version or bytes that it does not know", async () => {
+test('the controller listener closes the connection on an unknown API, an unknown version or garbage', async () => {
   const hostile: readonly (readonly [string, number, number, Buffer])[] = [
     ['an API of the broker', apiKey.Produce, 9, Buffer.alloc(0)],
     ['a vote of noise', apiKey.Vote, 1, Buffer.from([0, 0xff, 0xff])],
@@ -116,7 +116,7 @@ test("the controller's listener closes what sends an API, a version or bytes tha
   assert.equal((await ask<ApiVersionsResponse>(apiKey.ApiVersions, 4, software)).errorCode, errorCode.NONE);
 });
 
-/** Registers another broker, for which the test then speaks, and returns its epoch. */
+/** Registers a broker that the test simulates, and returns its epoch. */
 async function registerBroker(brokerId: number, clusterId: string): Promise<bigint> {
   const directoryId = 'c3RyYW5nZXItZGlyLTAwMQ';
   const response = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
@@ -152,7 +152,7 @@ test("every API of the controller's listener responds to requests with empty arr
     const broker = { brokerId: 9, brokerEpoch: await registerBroker(9, clusterId) };
     const known = { ...usual, ...broker, name, topic: name, topicName: name, resourceName: name, topicId };
     for (const [key, lowest, highest] of named) {
-      // It has no arrays, and would take away the broker for which the test speaks.
+      // This request has no arrays, and would unregister the simulated broker.
       if (key === apiKey.UnregisterBroker) continue;
       for (let version = lowest; version <= highest; version++) {
         for (const message of sparseRequests(key, version, known)) {
@@ -174,7 +174,7 @@ test('frames larger than socket.request.max.bytes, or of negative size, close th
   }
 });
 
-test('a frame that never becomes whole is given up when the connection has been idle for too long', async (t) => {
+test('a connection with an incomplete frame is closed after the idle timeout', async (t) => {
   const idleMs = 2000;
   const shortTimeout = await startMillrace({ properties: { 'connections.max.idle.ms': String(idleMs) } }, t);
   const head = Buffer.alloc(1000);

@@ -1,4 +1,4 @@
-/** What brokers ask of a controller over their lives, as `test/clients/controller-differential.test.ts` tells it. */
+/** The requests of a broker's lifecycle, as scenarios for `test/clients/controller-differential.test.ts`. */
 
 import { type ControllerScenario, uuidOf } from '../support/apache/controller-scenario.ts';
 import { supportedFeatures } from '../support/worlds/controller-fixture.ts';
@@ -317,7 +317,8 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
       ],
       elrTopic,
     );
-    // Of whom nobody is eligible: a log that is gone keeps its broker so in Apache Kafka, and not here.
+    // This topic has no ELR members, because a broker that has lost its log stays eligible in Apache Kafka but not
+    // here.
     await scenario.createTopic('w', [
       [11, 12],
       [12, 11],
@@ -386,12 +387,12 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
       await scenario.ask(`configure broker ${resourceName}`, 44, 1, request);
     };
     for (const name of ['11', '99', '-1', 'x']) await configure(name, 'log.retention.ms', '5000', false);
-    // More than double of what the controller has: those who run with it are the brokers.
+    // This is more than double the controller's value, but only brokers use it.
     for (const name of ['', '11']) await configure(name, 'num.replica.fetchers', '8', true);
   },
 
   'min.insync.replicas changes under eligible leaders': async (scenario) => {
-    // Apache Kafka's controller stumbles over these brokers ever after: it forgets to clear an index of theirs.
+    // Apache Kafka's controller fails to clear an index for these brokers, and mishandles them from then on.
     await scenario.start(21, 22);
     await scenario.createTopic('t', [[21, 22]], elrTopic);
     await scenario.heartbeat(22, { wantFence: true });
@@ -406,7 +407,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
       await scenario.ask(`configure ${resourceType}:${resourceName}`, 44, 1, request);
     };
     await change(2, 't', 0, '3');
-    // Where there was something to clear, that was a change of the partition.
+    // Clearing a non-empty ELR bumps the partition epoch.
     const t = { topic: 't', leaderEpoch: 0, isr: [21] };
     await scenario.alterPartition(21, [{ ...t, partitionEpoch: 1 }]);
     await scenario.alterPartition(21, [{ ...t, partitionEpoch: 2 }]);
@@ -416,7 +417,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await change(4, '', 0, '2');
     await scenario.heartbeat(21);
     await change(4, '', 0, '1');
-    // Who may lead is forgotten, so nobody does: which epochs are known is told by the rejections.
+    // With the ELR cleared, there is no leader. The errors reveal the current epochs.
     await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 4 }]);
     await scenario.alterPartition(21, [{ ...t, leaderEpoch: 1, partitionEpoch: 5 }]);
   },

@@ -1,6 +1,6 @@
 /**
- * What concerns a broker of very many partitions the controller decides in parts, and tells who asked to come again. Apache
- * Kafka's brokers and admin clients, whose own controller does not, do so until all is done.
+ * Our controller handles a broker with very many partitions in parts, and tells the caller to retry. Apache Kafka's
+ * brokers and admin clients retry until it is done, although their own controller never does this.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -19,13 +19,13 @@ after(() => tools.close());
 
 const partitions = 14;
 
-test('brokers and tools of Apache Kafka come again until all parts of a decision are made', async (t) => {
+test("Apache Kafka's brokers and tools retry until all parts of a decision are done", async (t) => {
   if (!requireApacheKafka(t)) return;
   const program = join(import.meta.dirname, './small-parts-node.ts');
   const [metricsPort] = await freePorts(1);
   const properties = {
     'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}`,
-    // With one replica less they remember who had all: that is taken back of a broker that was killed.
+    // Losing one replica then populates the ELR, from which a killed broker must be removed.
     'min.insync.replicas': '3',
   };
   const cluster = await TestCluster.start(
@@ -38,7 +38,7 @@ test('brokers and tools of Apache Kafka come again until all parts of a decision
     t,
   );
   await createTopic(cluster.portOf(4), 'wide', partitions, { replicas: 3 });
-  /** Until every partition is as it is to be, as node 4 knows it. */
+  /** Waits until every partition satisfies `holds` in node 4's metadata. */
   const all = (what: string, holds: (partition: MetadataResponsePartition) => boolean): Promise<true> =>
     eventually(async () => {
       const [topic] = (await metadata(cluster.portOf(4), 'wide')).topics;
@@ -60,7 +60,7 @@ test('brokers and tools of Apache Kafka come again until all parts of a decision
   await all('a broker that was killed is back in all', hasInSync(2, 3, 4));
   await wasToldToComeAgain('BrokerRegistration');
 
-  // It lives, and all that it leads is still to be given to others.
+  // The broker is still alive, so all its leaderships have yet to be moved.
   const bootstrap = ['--bootstrap-server', cluster.bootstrap(4)];
   const unregistered = await tools.output(tool.cluster, ['unregister', ...bootstrap, '--id', '3']);
   assert.match(unregistered, /Broker 3 is no longer registered/);

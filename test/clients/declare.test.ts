@@ -78,7 +78,7 @@ async function authenticates(password: string): Promise<boolean> {
   }
 }
 
-test('the file of the manual is shown, made, and then changes nothing', async () => {
+test("the manual's example file is previewed and applied, and a second run changes nothing", async () => {
   await eventually(async () => (await apply(manual, ['--dry-run'])).code === 0, 'three brokers and the registry');
   const before = await exported();
   const shown = await applied(manual, '--dry-run');
@@ -137,7 +137,7 @@ test('nothing is changed if the cluster refuses a part', async () => {
   assert.equal(await exported(), before);
 });
 
-test('pruning asks first and keeps to the kinds that are named, and an export brings everything back', async () => {
+test('pruning asks first and affects only the given kinds, and an export restores everything', async () => {
   const histories = `
 schemas:
   a-user:
@@ -175,7 +175,7 @@ topics: {"123": , "null": }`;
   ]);
 });
 
-test('what cannot be undone is listed first, and a single copy needs a confirmation', async () => {
+test('irreversible changes are listed first, and a single replica needs confirmation', async () => {
   await applied('topics: {kept: {partitions: 2, replication: 3}, wide: {partitions: 1}}');
   const file =
     'topics: {added: , kept: {replication: 1, configs: {retention.ms: 1000}}, wide: {configs: {retention.ms: -1}}}';
@@ -217,7 +217,7 @@ test('a change of replication needs the lease, and leaves a cordoned broker out'
   await cordon('');
 });
 
-test('files that may be incomplete are not pruned without a question', async () => {
+test('files that may be incomplete need confirmation before pruning', async () => {
   const { code, stderr } = await apply('topics:', ['--prune', '--yes']);
   assert.match(`${code} ${stderr}`, /^1 .*may be incomplete: .*cluster.yaml:1: topics has nothing below it/s);
   assert.match(await exported(), /narrow/);

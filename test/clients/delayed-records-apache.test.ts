@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 
 const [ours, apache] = [1, 2];
 
-test('a follower of Apache Kafka has the same bytes, in the long form also after it has recovered its log', async (t) => {
+test('an Apache Kafka follower has identical bytes, and in the long run also after log recovery', async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [{ id: ours }, { id: apache, of: 'apache', roles: 'broker' }] as const;
   const cluster = await TestCluster.start(members, t);

@@ -62,7 +62,7 @@ function sendLetter(topic: string, source: string, offset: number, value: string
   return producer.send({ topic, partition: 0, value, headers });
 }
 
-test('letters of share groups are listed, shown, sent back once and deleted, with or without their records', async () => {
+test('share group dead letters are listed, shown, replayed once and purged, with or without their records', async () => {
   await client.admin.createTopic({ name: 'jobs', partitions: 1 });
   await client.admin.createTopic({ name: 'dlq.jobs', partitions: 2, configs: takesLetters });
   for (const value of ['a', 'b', 'c', 'd']) {
@@ -123,7 +123,7 @@ test('replays that run at the same time send each letter once', async () => {
   assert.deepEqual(await valuesIn('many'), values);
 });
 
-test('dlq says what is wrong with its words', async () => {
+test('dlq explains invalid arguments', async () => {
   await assert.rejects(dlq('show', 'dlq.jobs', '17'), /"17" does not identify a dead letter/);
   await assert.rejects(dlq('show', 'dlq.jobs', '7:0'), /has no dead letter at 7:0/);
   await assert.rejects(dlq('replay', 'dlq.jobs'), /either individual dead letters or --all/);
@@ -137,7 +137,7 @@ const afterMs = (ms: number) => [{ key: 'millrace.deliver-after', value: Buffer.
 const endOf = async (topic: string) => (await client.admin.offsets([{ topic, partition: 0, at: 'latest' }]))[0]!.offset;
 const committedBy = async (group: string) => (await groupOffsets(client, group))[0]?.offset;
 
-test('kcat sends delays in compressed batches, passes many hidden batches, and commits the end', async (t) => {
+test('kcat sends delays in compressed batches, skips many hidden batches, and commits the end offset', async (t) => {
   if (!requireKcat(t)) return;
   await client.admin.createTopic({ name: 'kcat', partitions: 1, configs: delayed });
   const send = (input: string, ...flags: string[]) =>
@@ -181,7 +181,7 @@ test('kafkajs gets the plain records of a mixed batch at once, the others when d
   assert.deepEqual(seen, ['1 plain', '4 first', '5 second', '6 last']);
 });
 
-test('a delayed record of a transaction comes if that commits, and never if it aborts', async () => {
+test('a transactional delayed record is delivered on commit, and never on abort', async () => {
   await client.admin.createTopic({ name: 'txn', partitions: 1, configs: delayed });
   await client.admin.createTopic({ name: 'tiny', partitions: 1, configs: { 'max.message.bytes': '1' } });
   const record = (topic: string, value: string) => {
@@ -198,7 +198,7 @@ test('a delayed record of a transaction comes if that commits, and never if it a
   assert.deepEqual([textOf(first!.value), first!.offset, await endOf('txn')], ['committed', 4, 5]);
 });
 
-test('a record that fails comes back after each pause, waits for its dead-letter topic, and is sent back', async () => {
+test('a failed record is retried after each backoff, waits for its dead-letter topic, and is replayed', async () => {
   await client.admin.createTopic({ name: 'orders', partitions: 1 });
   const configs = { 'millrace.retry.pauses.ms': '20,20', 'errors.deadletterqueue.topic.name': 'dlq.billing' };
   const wrong = { name: 'billing.retry', configs: { 'millrace.retry.pauses.ms': '1s' } };
@@ -247,7 +247,7 @@ test('a record that fails comes back after each pause, waits for its dead-letter
   assert.equal(await endOf('orders'), 2);
 });
 
-test('a share group gets a delayed record when it is due, and again when its dead letter is sent back', async () => {
+test('a share group gets a delayed record when it is due, and again when its dead letter is replayed', async () => {
   await client.admin.createTopic({ name: 'tasks', partitions: 1, configs: delayed });
   await client.admin.createTopic({ name: 'dlq.tasks', partitions: 1, configs: takesLetters });
   const set = { 'share.auto.offset.reset': 'earliest', 'errors.deadletterqueue.topic.name': 'dlq.tasks' };
@@ -265,7 +265,7 @@ test('a share group gets a delayed record when it is due, and again when its dea
   assert.deepEqual([again!.offset, textOf(again!.value)], [3, 'due']);
 });
 
-test('kill -9 while records become due loses none and doubles none', async () => {
+test('kill -9 while records become due neither loses nor duplicates them', async () => {
   await client.admin.createTopic({ name: 'killed', partitions: 1, configs: delayed });
   const values = Array.from({ length: 1500 }, (_, index) => String(index));
   await Promise.all(

@@ -24,7 +24,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 import { changingCases, differentialCases } from './differential-cases.ts';
 import { severalFaults } from './several-faults.ts';
 
-/** Named in both configurations, so that they are neither's choice. */
+/** Set explicitly on both brokers, so that their defaults do not matter. */
 const properties = {
   'auto.create.topics.enable': 'true',
   ...smallGroups,
@@ -63,7 +63,7 @@ async function populate(port: number, logDirectory: string): Promise<ComparedNod
   return comparedNode(port, logDirectory, topicIds, true);
 }
 
-/** A leader that is told of by metadata may not have begun yet: asks each partition until it responds. */
+/** Polls each partition until it is served, because metadata may list a leader before it is ready. */
 async function untilServed(client: TestConnection, partitions: ReadonlyMap<string, number>): Promise<void> {
   const topics = [...partitions].map(([name, count]) => ({
     name,
@@ -139,21 +139,21 @@ async function sessionOf(node: ComparedNode): Promise<unknown[]> {
   return responses;
 }
 
-test('a fetch session goes the same way, step by step', async (t) => {
+test('a fetch session behaves the same at every step', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const { theirs, ours } = both;
   assert.deepEqual(await sessionOf(ours), await sessionOf(theirs));
 });
 
-/** Ids that are asked for one after the other, and what the partition knows of a producer with the first. */
+/** Requests consecutive producer IDs, and describes the partition's state for the first. */
 async function producersOf(node: ComparedNode): Promise<unknown> {
   const client = await TestConnection.connect(node.port);
   const ids: bigint[] = [];
   while (ids.length < 3) {
     const request = { transactionalId: null, transactionTimeoutMs: 0 };
     const response = (await client.call(apiKey.InitProducerId, 5, request)) as InitProducerIdResponse;
-    // Until it has its first block a broker may ask to come again.
+    // A broker may return a retriable error until it has its first ID block.
     if (response.errorCode === errorCode.COORDINATOR_LOAD_IN_PROGRESS) await delay(50);
     else {
       assert.deepEqual([response.errorCode, response.producerEpoch], [0, 0]);
@@ -176,14 +176,14 @@ async function producersOf(node: ComparedNode): Promise<unknown> {
   return [results, comparable({ ...producer, producerId: 0n }, node.facts)];
 }
 
-test('idempotent producers: ids of their own, duplicates and gaps, what partitions know of them', async (t) => {
+test('idempotent producers: unique IDs, duplicates, gaps and producer state', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const { theirs, ours } = both;
   assert.deepEqual(await producersOf(ours), await producersOf(theirs));
 });
 
-/** Of partitions with two batches each, small, middling and large ones: in which order, and with which limits. */
+/** The fetch order and limits for three partitions, which have two small, medium or large batches. */
 const fetchLimits: readonly { order: number[]; ofEach: number; maxBytes: number; minBytes?: number }[] = [
   ...[0, 1, 119, 700, 1100, 1300, 100_000].flatMap((maxBytes) =>
     [0, 1, 119, 600, 100_000].flatMap((ofEach) => [
@@ -191,7 +191,7 @@ const fetchLimits: readonly { order: number[]; ofEach: number; maxBytes: number;
       { order: [2, 1, 0], ofEach, maxBytes },
     ]),
   ),
-  // More than the partition may have is waited for, and is there with a batch that is larger than that.
+  // min_bytes exceeds the partition limit, but is satisfied by an oversized first batch.
   { order: [2, 0], ofEach: 10, maxBytes: 100_000, minBytes: 1000 },
   { order: [1], ofEach: 0, maxBytes: 100_000, minBytes: 500 },
   { order: [0, 1], ofEach: 100_000, maxBytes: 10, minBytes: 100_000 },
@@ -222,7 +222,7 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
   const results: unknown[] = [];
   for (const { order, ofEach, maxBytes, minBytes = 1 } of fetchLimits) {
     const partitions = order.map((partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: ofEach }));
-    // Who waits for the end of that gives the test up.
+    // A broker that waits this long makes the test time out.
     const request = { maxWaitMs: 3_600_000, minBytes, maxBytes, topics: [{ topic, partitions }] };
     const { responses } = (await client.call(apiKey.Fetch, 12, request)) as FetchResponse;
     const found = responses.flatMap((one) => one.partitions).sort((a, b) => a.partitionIndex - b.partitionIndex);
@@ -233,7 +233,7 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
   return results;
 }
 
-test('of several partitions the same ones get batches within small limits, and nobody waits longer', async (t) => {
+test('with small limits, both brokers return batches for the same partitions, and neither waits longer', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const { theirs, ours } = both;

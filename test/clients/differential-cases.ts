@@ -1,7 +1,7 @@
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 
-/** A request that both brokers get; topics stand by name in `topicId` and are replaced by that broker's ids. */
+/** A request for both brokers. `topicId` holds a topic name, which is replaced by that broker's topic ID. */
 export interface DifferentialCase {
   readonly label: string;
   readonly key: number;
@@ -185,7 +185,7 @@ const producerCases = [
       { name: 'a', partitionIndexes: [1] },
     ],
   }),
-  // With a time that Apache Kafka takes, "x" would begin a transaction there.
+  // With a valid timeout, "x" would start a transaction on Apache Kafka.
   ...Object.entries({ '': [-1, 0, 1000, 900_000, 900_001], x: [-1, 0, 900_001] }).flatMap(
     ([transactionalId, timesMs]) =>
       timesMs.map((transactionTimeoutMs) =>
@@ -345,5 +345,5 @@ export const differentialCases: readonly DifferentialCase[] = [
   ...fetchCases,
 ];
 
-/** After everything else, in this order: they change what is there. */
+/** These cases modify state, so they run last and in this order. */
 export const changingCases: readonly DifferentialCase[] = [...produceCases, ...deleteCases];

@@ -1,4 +1,4 @@
-/** Clients of other projects authenticate with each mechanism. */
+/** Third-party clients authenticate with each SASL mechanism. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,7 +78,7 @@ suite('SASL', () => {
     return path;
   };
 
-  test('the Java client authenticates with PLAIN, SCRAM and OAUTHBEARER, and makes users and tokens', async (t) => {
+  test('the Java client authenticates with PLAIN, SCRAM and OAUTHBEARER, and creates users and tokens', async (t) => {
     if (!requireApacheKafka(t)) return;
     const base = ['--bootstrap-server', node.bootstrap, '--command-config'];
     const asAdmin = settingsFile('admin', saslClient('PLAIN'));
@@ -107,7 +107,7 @@ suite('SASL', () => {
     assert.match(await java.output(tool.topics, [...base, byToken, '--list']), /SCRAM-SHA-256/);
   });
 
-  test('a delegation token from the Java command is valid until it is ended', async (t) => {
+  test('a delegation token from the Java command is valid until it is expired', async (t) => {
     if (!requireApacheKafka(t)) return;
     const base = ['--bootstrap-server', node.bootstrap, '--command-config'];
     const asAdmin = settingsFile('admin', saslClient('PLAIN'));
@@ -221,7 +221,7 @@ suite('SASL', () => {
     assert.match((await runKcat(['-b', secure, ...given, '-L'])).stdout, /secure-java/);
   });
 
-  test('users of PLAIN change while the node runs, and no password is shown', async () => {
+  test('PLAIN users can be changed at runtime, and no password is shown', async () => {
     const asAdmin = settingsFile('admin', saslClient('PLAIN'));
     const broker = ['--bootstrap-server', node.bootstrap, '--command-config', asAdmin, '--entity-type', 'brokers'];
     const configs = (...more: string[]) => runScript('kafka-configs.sh', [...broker, '--entity-name', '1', ...more]);
@@ -305,7 +305,7 @@ suite('SASL', () => {
     await compareCommands(java, lines, { more, replace });
   });
 
-  test("a wrong password is refused late, with Apache Kafka's message", async () => {
+  test("a wrong password is rejected after a delay, with Apache Kafka's message", async () => {
     const wrong = connect({
       bootstrap: node.bootstrap,
       authenticate: ownAuthentication('PLAIN', { ...admin, password: 'guess' }),
@@ -321,7 +321,7 @@ suite('SASL', () => {
     assert.match(metrics, /^millrace_authentications_total\{result="refused"\} [1-9]/m);
   });
 
-  test('after version 0 of the handshake a client sends bare messages, as clients before 1.0 do', async () => {
+  test('after SaslHandshake v0 a client sends raw SASL tokens, like clients before 1.0', async () => {
     const client = await TestConnection.connect(node.port);
     const before = await client.call(apiKey.Metadata, 12, { topics: [] }).catch((error: unknown) => error);
     assert(wasClosed(before));

@@ -1,7 +1,4 @@
-/**
- * Topics that take only records with schemas of their own, or that fit them, too, in a broker beside another registry
- * and with its own.
- */
+/** Broker-side validation of schema IDs and payloads, with an external registry and with the built-in one. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -23,7 +20,7 @@ const ids: Record<string, number> = {};
 
 before(async () => {
   port = await freePort();
-  // The node cannot listen here at first, and reads schemas all the same.
+  // The node cannot bind this port at first, but must still load schemas.
   const inTheWay = createServer().listen(port, '127.0.0.1');
   await once(inTheWay, 'listening');
   node = await startMillrace({
@@ -71,7 +68,7 @@ async function registerAny(subject: string, request: object): Promise<number> {
   return body.id;
 }
 
-/** Produces one record to each partition; the offsets or the rejection. */
+/** Produces one record to each partition, and throws if it is rejected. */
 async function produce(value: Uint8Array | string | null, settings: ProducerSettings = {}): Promise<void> {
   const producer = client.producer(settings);
   try {
@@ -83,7 +80,7 @@ async function produce(value: Uint8Array | string | null, settings: ProducerSett
 
 const errorOf = (id: number) => new RegExp(`subject orders-value has no schema with id ${id}`);
 
-test('a record is taken as soon as its schema is registered, the first of the cluster too', async () => {
+test("a record is accepted as soon as its schema is registered, even the cluster's first", async () => {
   ids.orders = await register('orders-value', 'a');
   await produce(withSchema(ids.orders));
   ids.newer = await register('orders-value', 'b');
@@ -101,7 +98,7 @@ test('unknown ids, schemas of other subjects and plain values are refused', asyn
   await producer.close();
 });
 
-test('compressed batches are looked through, small and large ones', async () => {
+test('small and large compressed batches are validated', async () => {
   // The large ones go to a background thread.
   for (const size of [10, 3_000_000]) {
     const text = Buffer.alloc(size, 'some text. ');
@@ -112,7 +109,7 @@ test('compressed batches are looked through, small and large ones', async () => 
   }
 });
 
-/** Records for a topic that compares values with their schemas, and the broker's response for each. */
+/** Produces to a topic that validates payloads, and returns the broker's response for each value. */
 async function responsesOf(values: readonly (Uint8Array | null)[], settings: ProducerSettings = {}): Promise<string[]> {
   const producer = client.producer(settings);
   const responses: string[] = [];
@@ -129,7 +126,7 @@ async function responsesOf(values: readonly (Uint8Array | null)[], settings: Pro
   return responses;
 }
 
-test('a topic can also take only values that fit their schema', async () => {
+test('a topic can also require values to match their schema', async () => {
   const configs = { 'confluent.value.schema.validation': 'true', 'millrace.schema.payload.validation': 'true' };
   await client.admin.createTopic({ name: 'fitting', partitions: 1, configs });
   await registerAny('part.json', { schemaType: 'JSON', schema: '{"type": "number"}' });
@@ -174,7 +171,7 @@ test('a schema that is deleted from its subject is refused', async () => {
   await produce(withSchema(ids.newer!));
 });
 
-test('after a restart the node knows them again, and those of its own registry', async () => {
+test('after a restart the node reloads the schemas, including those of its own registry', async () => {
   await client.close();
   await registry![Symbol.asyncDispose]();
   registry = undefined;

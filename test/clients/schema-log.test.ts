@@ -1,4 +1,4 @@
-/** The topic of the schemas when responses are lost, readers fail, and the topic is recreated. */
+/** The schemas topic under lost responses, reader failures and topic recreation. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/commands/gateway-status.ts';
@@ -42,7 +42,7 @@ class CountingState extends RegistryState {
   }
 }
 
-/** A registry whose client does what `changed` says in place of some of its functions. */
+/** Opens a registry whose client methods are overridden by `changed`. */
 function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = {}, writer = client) {
   const problems: (string | undefined)[] = [];
   const own: Client = new Proxy(client, {
@@ -69,7 +69,7 @@ function open(name: string, changed: Partial<Pick<Client, 'call' | 'reader'>> = 
   return { problems, state, log, registry, register, [Symbol.asyncDispose]: () => log[Symbol.asyncDispose]() };
 }
 
-test('a schema that is written after a lost response is there', async () => {
+test('a schema written after a lost response is stored', async () => {
   let losesResponses = false;
   const call: Client['call'] = async (key, request, options) => {
     const response = await client.call(key, request, options);
@@ -87,7 +87,7 @@ test('a schema that is written after a lost response is there', async () => {
   assert.deepEqual(other.state.subjects, ['first', 'second', 'third']);
 });
 
-test('whoever asks while schemas are being read waits for all of them', async () => {
+test('requests wait until all schemas have loaded', async () => {
   await using writer = open('waited');
   await writer.register('one');
   const reads = Promise.withResolvers<void>();
@@ -103,7 +103,7 @@ test('whoever asks while schemas are being read waits for all of them', async ()
   await first;
 });
 
-test('after a failure the next reader goes on where the last one was', async () => {
+test('after a failure the next reader resumes at the same offset', async () => {
   const readers: RecordReader[] = [];
   const reader: Client['reader'] = (settings) => {
     readers.push(client.reader(settings));
@@ -113,7 +113,7 @@ test('after a failure the next reader goes on where the last one was', async () 
   await one.register('first');
   const { applied } = one.state;
   await readers[0]!.close();
-  // A closed reader refuses to read, as one does whose broker is away for long.
+  // A closed reader fails like one whose broker has been down for a long time.
   await eventually(async () => {
     await one.log.ready();
     return readers.length === 2;
@@ -207,7 +207,7 @@ test('a topic that becomes shorter than what was read is refused', async () => {
   assert.equal(one.problems.at(-1), undefined);
 });
 
-test('a schema under an old form of key gets a tombstone for that key, too', async () => {
+test('a schema stored under a legacy key also gets a tombstone for that key', async () => {
   await client.admin.createTopic({ name: 'legacy', partitions: 1, configs: compacted });
   const key = '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}';
   await broker.produce('legacy', [{ key, value: '{"subject":"old","version":1,"id":1,"schema":"\\"int\\""}' }]);

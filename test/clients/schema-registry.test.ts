@@ -80,7 +80,7 @@ test('schemas get ids and versions, and keep them in another registry of the clu
   }
 });
 
-test('registries that write at the same time give each schema an id of its own', async () => {
+test('concurrently writing registries give each schema a unique ID', async () => {
   const count = 20;
   const responses = await Promise.all(
     Array.from({ length: count }, (_, index) =>
@@ -94,7 +94,7 @@ test('registries that write at the same time give each schema an id of its own',
   assert.match(one!.subject, /^race-/);
 });
 
-test('a schema that old readers cannot follow is refused with the reason', async () => {
+test('an incompatible schema is rejected with the reason', async () => {
   const [status, error] = await ask('POST', '/subjects/orders-value/versions', { schema: needy });
   assert.equal(status, 409);
   assert.match((error as { message: string }).message, /READER_FIELD_MISSING_DEFAULT_VALUE.*field new/);
@@ -122,7 +122,7 @@ test('rules stay with a subject whose producers register the schema alone', asyn
   assert.deepEqual([status, error], [400, { error_code: 400, message }]);
 });
 
-test('a subject is deleted softly, then for good', async () => {
+test('a subject is soft-deleted, then permanently deleted', async () => {
   await ask('POST', '/subjects/gone/versions', { schema: record('g') });
   assert.equal((await ask('DELETE', '/subjects/gone?permanent=true'))[0], 404);
   assert.deepEqual(await ask('DELETE', '/subjects/gone'), [200, [1]]);
@@ -143,7 +143,7 @@ test('a schema that others refer to cannot be deleted', async () => {
   assert.equal((await ask('DELETE', '/subjects/part'))[0], 422);
 });
 
-test('mistakes of callers get clear errors', async () => {
+test('invalid requests get clear errors', async () => {
   const codes = async (...call: Parameters<typeof ask>) =>
     ((await ask(...call))[1] as { error_code: number }).error_code;
   assert.equal(await codes('POST', '/subjects/x/versions', { schema: '{' }), 42201);
@@ -156,20 +156,20 @@ test('mistakes of callers get clear errors', async () => {
   assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schemaType: 1 }), 400);
 });
 
-test('requests from pages of other sites are refused', async () => {
+test('cross-site requests are rejected', async () => {
   const url = `http://127.0.0.1:${gateways[0]!.ports[0]}/subjects`;
   assert.equal((await fetch(url, { headers: { Origin: 'http://example.com' } })).status, 403);
   assert.equal((await fetch(url, { headers: { Origin: new URL(url).origin } })).status, 200);
 });
 
-/** As a proxy asks that keeps the name which its client used. */
+/** Sends a request like a proxy that preserves the Host header. */
 async function statusFor(url: string, host: string): Promise<number | undefined> {
   const [response] = (await once(get(url, { headers: { host } }), 'response')) as [IncomingMessage];
   response.resume();
   return response.statusCode;
 }
 
-test('`millrace gateway` serves the schemas of any cluster, also while it checks a long one, and can end then', async () => {
+test('`millrace gateway` serves the schemas of any cluster, and can serve and exit during a long check', async () => {
   const output: string[] = [];
   const child = spawn(process.execPath, [
     launcher,
@@ -188,7 +188,7 @@ test('`millrace gateway` serves the schemas of any cluster, also while it checks
   assert.deepEqual(await response.json(), [1, 2]);
   assert.equal(await statusFor(`${address}/subjects`, 'schemas.example.com'), 200);
   assert.equal(await statusFor(`${address}/subjects`, 'other.example.com'), 421);
-  // The shortest text loses its place, and each of the others must be asked whether it can give way to it.
+  // The shortest string loses its match, so the matcher must try to reassign each of the others.
   const texts = Array.from({ length: 2000 }, (_, maxLength) => ({ type: 'string', maxLength }));
   const numbers = Array.from({ length: 2000 }, (_, maximum) => ({ type: 'number', maximum }));
   const register = (anyOf: readonly object[]) =>

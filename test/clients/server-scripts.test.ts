@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 
 const bin = join(import.meta.dirname, '../../bin');
 
-/** Written into a directory of its own; a daemon on it is killed when the test is over, should it be left. */
+/** Writes a node's config to a new directory. Any daemon still running there is killed after the test. */
 async function writeNode(t: TestContext, nodeId: number): Promise<{ home: string; file: string }> {
   const home = tempDirFor(t);
   const [port, controllerPort] = await freePorts(2);
@@ -50,7 +50,7 @@ test('a daemon is started from anywhere, leaves a log and its pid, and is stoppe
 test('a daemon that cannot start says why, and nothing is left running', async (t) => {
   const { home, file } = await writeNode(t, 71_802);
   const env = { LOG_DIR: join(home, 'logs') };
-  // The log of a node that has run for long: a hole, which takes no room.
+  // A sparse file simulates the large log of a long-running node.
   mkdirSync(env.LOG_DIR);
   writeFileSync(join(env.LOG_DIR, 'kafkaServer.out'), '');
   truncateSync(join(env.LOG_DIR, 'kafkaServer.out'), 600_000_000);
@@ -67,7 +67,7 @@ test('a daemon that cannot start says why, and nothing is left running', async (
   assert.equal(pidOf(home, 71_802), null);
 });
 
-test('in the foreground the node is the script itself: signals reach it, overrides count', async (t) => {
+test('in the foreground the script becomes the node, so signals reach it, and overrides apply', async (t) => {
   const nodeId = 71_803;
   const { home, file } = await writeNode(t, 1);
   const args = [file, '--override', `node.id=${nodeId}`];
@@ -85,7 +85,7 @@ test('in the foreground the node is the script itself: signals reach it, overrid
   assert.equal(await ended, 0);
 });
 
-test('a closed terminal stops the node in order, unless nohup had it outlive that', async (t) => {
+test('closing the terminal shuts the node down cleanly, except under nohup', async (t) => {
   const nodeId = 71_804;
   const { home, file } = await writeNode(t, nodeId);
   const start = async (...words: string[]) => {
@@ -104,14 +104,14 @@ test('a closed terminal stops the node in order, unless nohup had it outlive tha
   assert.equal(await stopped.ended, 0);
   assert.match(stopped.output, /"stopped"/);
   const kept = await start('nohup');
-  // Signals come in the order in which they were sent: the first would have ended it with no word of the second.
+  // Signals arrive in order. If SIGHUP had stopped the node, the log would not mention SIGTERM.
   await runScript('kafka-server-stop.sh', ['--node-id', String(nodeId)]);
   assert.equal(await kept.ended, 0);
   assert.match(kept.output, /"signal":"SIGTERM"/);
 });
 
-test('without a file the start says how it is used', async () => {
-  // As Apache Kafka's, which takes --help for an error.
+test('without a config file the start script prints its usage', async () => {
+  // Apache Kafka's script also treats --help as an error.
   for (const args of [[], ['-daemon'], ['--help'], ['server.properties', '--help']]) {
     const ran = await runScript('kafka-server-start.sh', args);
     assert.equal(ran.code, 1);

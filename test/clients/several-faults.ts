@@ -1,7 +1,7 @@
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DifferentialCase } from './differential-cases.ts';
 
-/** Requests with more than one fault, of which the client is told one. None of them changes anything. */
+/** Requests with several errors, only one of which is reported. None of them changes any state. */
 
 type Faults = Readonly<Record<string, object>>;
 
@@ -16,7 +16,7 @@ const set = 0;
 const remove = 1;
 const append = 2;
 const change = (name: string, configOperation: number, value: string | null) => ({ name, configOperation, value });
-/** No operation that there is not: Apache Kafka's controller resigns for it. */
+/** Unknown operations are left out, because they make Apache Kafka's controller resign. */
 const changes = {
   'a good value': change('retention.ms', set, '5'),
   'a value that is no number': change('retention.ms', set, 'x'),

@@ -1,4 +1,4 @@
-/** The share consumers of librdkafka and franz-go. A job is its number, then the response to each of its deliveries. */
+/** The share consumers of librdkafka and franz-go. Each job has a number and the acknowledgement for each delivery. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

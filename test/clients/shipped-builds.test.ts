@@ -21,7 +21,7 @@ import { StartedProgram } from './shipped/started-program.ts';
 const elfMachineAt = 18;
 const elfAarch64 = 183;
 
-/** Stands in for Node's image: Debian with this machine's Node and npm, which asks the registry that it asks here. */
+/** Stands in for the Node image: Debian with this machine's Node, npm and registry configuration. */
 function nodeImage(storage: string): string {
   const root = makeLocalDebian(['busybox']);
   cpSync(process.execPath, join(root, 'usr/local/bin/node'));
@@ -72,7 +72,7 @@ longTest('the single file for arm64 serves with its native code, under an emulat
   makeInstallation(installation, 'arm64', sharedDist());
   makeSingleFile(installation, file);
   assert.match(readFileSync(join(installation, 'sbom.cdx.json'), 'utf8'), /zstd-linux-arm64-gnu/);
-  // Under another name than `node` the file would start itself again, outside of the emulator.
+  // Under any name but `node`, the executable would re-execute itself outside the emulator.
   const parameters = ['-L', libraries, '-0', 'node', file, 'start', '--port', '0', '--json'];
   const slow = ['--override', 'broker.session.timeout.ms=600000'];
   const node = new StartedProgram(t, findProgram('qemu-aarch64')!, [...parameters, ...slow], {

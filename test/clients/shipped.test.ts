@@ -1,4 +1,4 @@
-/** The forms in which Millrace runs without a Node of the user. One process tests them, so that each is built once. */
+/** The distributions that need no installed Node. They share one test process, so that each is built only once. */
 import './shipped/single-file.ts';
 import './shipped/image.ts';
 import './shipped/debian-package.ts';

@@ -1,4 +1,4 @@
-/** A node whose controller changes a few partitions at a time of what concerns a broker, and not 50,000. */
+/** A node whose controller handles broker changes a few partitions at a time, instead of 50,000. */
 import { controllerLimits } from '../../engine/controller/limits.ts';
 
 const limits: { changesPerPart: number } = controllerLimits;

@@ -1,4 +1,4 @@
-/** Requests whose arrays end early: none has an element from some depth on. */
+/** Requests whose nested arrays are empty from some depth on. */
 import { readSchema } from '../../tools/generate/output.ts';
 import type { Field, Message } from '../../tools/generate/schema.ts';
 import { contains } from '../../tools/generate/version-range.ts';
@@ -6,8 +6,8 @@ import { contains } from '../../tools/generate/version-range.ts';
 let requests: ReadonlyMap<number | null, Message> | undefined;
 
 /**
- * One request for each depth at which its arrays can be empty: first no topics, then a topic without partitions. Fields
- * have the values of `known` by their names, so that a handler gets past its checks of them, and their defaults otherwise.
+ * One request for each depth at which arrays can be empty: no topics, then a topic without partitions, and so on.
+ * Fields take their values from `known`, to get past the handler's checks, or else their defaults.
  */
 export function sparseRequests(key: number, version: number, known: Readonly<Record<string, unknown>>): object[] {
   requests ??= new Map(

@@ -20,7 +20,7 @@ function start(...words: string[]): ChildProcess {
   return child;
 }
 
-test('one line on standard output tells how to reach the node, and log lines go to standard error', async (t) => {
+test("one line on standard output has the node's address, and logs go to standard error", async (t) => {
   const directory = join(tempDirFor(t), 'data');
   const child = start('start', '--port', '0', '--json', '--override', `log.dirs=${directory}`);
   t.after(() => child.kill('SIGKILL'));
@@ -41,7 +41,7 @@ test('one line on standard output tells how to reach the node, and log lines go 
     [line.port],
   );
   assert.equal((await fetch(`${line.http}/healthz`)).status, 200);
-  // A length that no frame has: the shard logs why it closes the connection.
+  // An invalid frame length makes the shard log why it closes the connection.
   connect(line.port, '127.0.0.1')
     .on('error', () => {})
     .end(Buffer.alloc(4, 0xff));
@@ -52,7 +52,7 @@ test('one line on standard output tells how to reach the node, and log lines go 
   assert.equal(printed.length, 1);
 });
 
-test('a first word that names a command is one', async () => {
+test('a first argument that matches a command is treated as that command', async () => {
   const child = start('cluster', '--help');
   const text = await child.stdout!.toArray();
   assert.match(Buffer.concat(text).toString(), /--controllers <count>/);

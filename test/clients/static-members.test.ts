@@ -1,4 +1,7 @@
-/** Where Apache Kafka ends the only process of a static member, and we do not (docs/reference/compatibility.md). */
+/**
+ * Cases in which Apache Kafka fences a static member's only process, and Millrace does not
+ * (docs/reference/compatibility.md).
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';

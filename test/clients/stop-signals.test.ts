@@ -63,7 +63,7 @@ test('SIGTERM to npm start stops the node cleanly', async (t) => {
   await npm.says('serving on ');
   npm.child.kill('SIGTERM');
   await npm.ended;
-  // npm keeps the pipe open no longer than its child does: all is said.
+  // npm closes the pipe when its child does, so the output is complete.
   assert.match(npm.output, /"stopped"/);
 });
 
@@ -76,7 +76,7 @@ test('SIGTERM to npm as process 1 of a container stops the node cleanly', async 
   assert.match(container.output, /"stopped"/);
 });
 
-test('one controller of three names those that it waits for, and ends at SIGTERM as process 1', async (t) => {
+test('a lone controller of three logs the voters that it waits for, and exits on SIGTERM as PID 1', async (t) => {
   if (!(await canUnshare(t))) return;
   const [port, controllerPort, second, third] = await freePorts(4);
   const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`;

@@ -1,4 +1,4 @@
-/** Requests of streams groups, each told to Apache Kafka and to a node of ours, whose responses must be the same. */
+/** Streams group requests that are sent to both Apache Kafka and Millrace, whose responses must match. */
 
 import assert from 'node:assert/strict';
 import { eachTask, isSameMap, partitionOf, subtopologyOf, type TaskLists } from '#engine/groups/streams/tasks.ts';
@@ -68,7 +68,7 @@ export class Twins {
     );
   }
 
-  /** Only Millrace repeats the tasks of a member that names other ones. They must be those that Apache Kafka shows. */
+  /** Only Millrace resends the assignment to a member that reports different tasks. It must match Apache Kafka's. */
   async beat(request: Beat, version = 1): Promise<StreamsGroupHeartbeatResponse> {
     const [theirs, ours] = await this.each<StreamsGroupHeartbeatResponse>(
       apiKey.StreamsGroupHeartbeat,
@@ -98,7 +98,7 @@ export class Twins {
     });
   }
 
-  /** Joins again and again, until neither misses topics that are being created. */
+  /** Rejoins until neither broker reports the topics being created as missing. */
   async settle(request: Beat, missing: readonly number[]): Promise<StreamsGroupHeartbeatResponse[]> {
     let responses: StreamsGroupHeartbeatResponse[] = [];
     await until(async () => {
@@ -221,7 +221,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
   await twins.same(apiKey.StreamsGroupDescribe, 1, { groupIds: [groupId] }, topologyOf);
 }
 
-/** With these ids, Java's hash tables have members and processes in the order of the alphabet, as our assignor has. */
+/** With these IDs, Java's hash tables order members and processes alphabetically, like our assignor. */
 const processes = { N: 'abcde', O: 'fghij', '@': 'klmno' };
 
 /** Members come, go, restart, miss responses and commit. */

@@ -11,7 +11,7 @@ function threadName(pid: number, task: string): string {
   try {
     return readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim();
   } catch (error) {
-    // Others than those of the pool come and go.
+    // Threads outside the pool may exit at any time.
     if (!['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)) throw error;
     return '';
   }
@@ -26,14 +26,14 @@ async function checkPool(t: TestContext, env: Readonly<Record<string, string>>):
   const node = await startMillrace({ properties, env }, t);
   const names = readdirSync(`/proc/${node.pid}/task`).map((task) => threadName(node.pid, task));
   const poolThreads = names.filter((name) => name === 'libuv-worker').length;
-  // And one for each cleaning at a time, log.cleaner.threads.
+  // The last term is log.cleaner.threads, one per concurrent cleaning.
   assert.equal(poolThreads, 4 + diskLimits.operationsInFlight * 2 * (shards + 1) + 1);
   assert.equal(node.output().includes('ExperimentalWarning'), false);
 }
 
 test("libuv's pool has threads for every log directory of every thread", (t) => checkPool(t, {}));
 
-test("libuv's pool has its size also where NODE_OPTIONS loads a module that uses the pool first", async (t) => {
+test("libuv's pool is sized correctly even if NODE_OPTIONS loads a module that uses it first", async (t) => {
   const module = join(tempDirFor(t), 'first.mjs');
   writeFileSync(module, "import { stat } from 'node:fs/promises';\nawait stat('/');\n");
   await checkPool(t, { NODE_OPTIONS: `--import ${module}` });

@@ -32,7 +32,7 @@ function blocks(kind: string): string[] {
     .map((match) => match[3]);
 }
 
-/** A block as it is meant on one of the hosts. */
+/** Adapts a code block to one of the hosts. */
 function meant(text: string, hosts: readonly Host[], at: number, ids: readonly string[]): string {
   let own = text
     .replace(/node\.id=[14]\b/, `node.id=${hosts[at].nodeId}`)
@@ -47,7 +47,7 @@ function meant(text: string, hosts: readonly Host[], at: number, ids: readonly s
     )
     .replace('listeners=PLAINTEXT://:9092', `listeners=PLAINTEXT://:${hosts[at].port}`)
     .replace('CLUSTER_ID', ids[0])
-    // More than anybody would wait, for a machine that is busy with other tests.
+    // A generous timeout, because the machine may be busy with other tests.
     .replace('--timeout-ms 30000', '--timeout-ms 120000');
   for (const [index, { nodeId, port, controllerPort }] of hosts.entries()) {
     const name = `host${index + 1}`;
@@ -151,7 +151,7 @@ async function addAndRemoveFourth(all: readonly Host[], ids: readonly string[], 
   assert.match((await run(meant(leave, all, 0, ids), first)).stdout, /no longer registered/);
 }
 
-/** A node loses all that it had, and comes back with a vote: the cluster outlives the next one that dies. */
+/** A node loses its data and rejoins as a voter, so that the cluster survives the next failure. */
 async function replaceThird(all: readonly Host[], ids: readonly string[], starts: string): Promise<void> {
   const [first, second, third] = all;
   const [[replace], [whole]] = ['replace', 'whole'].map(blocks);

@@ -1,4 +1,4 @@
-/** Apache Kafka's reassignment tool with its throttle (KIP-73), on a cluster of three nodes of ours that hold data. */
+/** Apache Kafka's reassignment tool with its throttle (KIP-73), on three Millrace nodes with data. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,13 +23,13 @@ let nodes: ClusterNode[] = [];
 const bootstrap = (): string[] => ['--bootstrap-server', nodes.map(({ place }) => `127.0.0.1:${place.port}`).join(',')];
 const recordBytes = 1000;
 const records = 4000;
-/** So little that no move ends with it while the test looks, however long that takes. */
+/** Low enough that no throttled move can finish during the test. */
 const bytesPerSecond = 1000;
 const plenty = 50_000_000;
 
 before(async () => {
   if (apacheKafkaClasspath() === null) return;
-  // Responses that are small beside what a second allows, and two shards that share the bound.
+  // Fetch responses are small relative to the rate, and two shards share the quota.
   const properties = { 'num.io.threads': '2', 'replica.fetch.max.bytes': '32768', 'replica.fetch.backoff.ms': '100' };
   nodes = await startQuorum({ after: (run) => cleanUp.push(run) }, 3, properties);
   for (const topic of ['free', 'big']) {
@@ -57,7 +57,7 @@ function planOf(topic: string, replicas: readonly (readonly number[])[]): string
   return [...bootstrap(), '--reassignment-json-file', fileOf(topic, { version: 1, partitions })];
 }
 
-/** Replicas of the two partitions, as a broker tells clients. */
+/** The replicas of the two partitions, from a Metadata response. */
 async function replicasOf(topic: string): Promise<string> {
   const client = await TestConnection.connect(nodes[0]!.place.port);
   try {
@@ -81,7 +81,7 @@ async function configsOf(type: 'topics' | 'brokers', name: string): Promise<stri
   return await tools.output(tool.configs, [...bootstrap(), '--describe', '--entity-type', type, '--entity-name', name]);
 }
 
-test('what is generated is moved; a throttled move takes longer, is told of, and its throttle goes at the end', async (t) => {
+test('a generated plan is executed, and a throttled move is slower, is listed, and has its throttle removed at the end', async (t) => {
   if (!requireApacheKafka(t)) return;
   const toMove = fileOf('topics', { version: 1, topics: [{ topic: 'big' }] });
   const wanted = ['--topics-to-move-json-file', toMove, '--broker-list', '2,3', '--generate'];
@@ -119,7 +119,7 @@ test('what is generated is moved; a throttled move takes longer, is told of, and
   assert.doesNotMatch(await configsOf('brokers', '1'), /throttled/);
 });
 
-test('a throttled move that is given up leaves the replicas where they were', async (t) => {
+test('cancelling a throttled move restores the original replicas', async (t) => {
   if (!requireApacheKafka(t)) return;
   const before = await replicasOf('big');
   const plan = planOf('big', [[1], [1]]);
@@ -134,7 +134,7 @@ test('a throttled move that is given up leaves the replicas where they were', as
   assert.doesNotMatch(await configsOf('topics', 'big'), /throttled/);
 });
 
-test('the commands of this repository print the same of throttled moves and of elections', async (t) => {
+test("Millrace's commands print the same output for throttled moves and elections", async (t) => {
   if (!requireApacheKafka(t)) return;
   const compare = async (...lines: readonly Line[]): Promise<void> => {
     await informed(nodes.map(({ place }) => place.port));

@@ -17,7 +17,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 const topic = 'old';
 const startMs = Date.now();
 
-/** Three of them fill a segment. Each has a producer of its own, which only a snapshot can tell a new follower. */
+/** Three batches fill a segment. Each has its own producer, which a new follower can learn only from a snapshot. */
 function batchAt(at: number): Uint8Array {
   const producer = { producerId: BigInt(5000 + at), producerEpoch: 0, baseSequence: 0 };
   return testBatch({ count: 5, valueBytes: 200, timestampMs: startMs + 10 * at, timestampStepMs: 1, ...producer });
@@ -84,7 +84,7 @@ test('followers begin after the tiered offsets, with Apache Kafka as their leade
       batches.map((batch) => [batchBaseOffset(batch, 0), Buffer.from(batch.subarray(16))]),
       Array.from({ length: count }, (_, at) => [5 * at, Buffer.from(batchAt(at).subarray(16))]),
     );
-    // Apache Kafka 4.4.0 forgets these producers, also as the follower of its own kind.
+    // Apache Kafka 4.4.0 loses these producers, even when it follows another Apache Kafka broker.
     if (to === 2) return;
     const { baseOffset } = await leader.produce(topic, 0, batchAt(count - 11));
     assert.equal(baseOffset, BigInt(5 * (count - 11)), `${to} knows the producers`);

@@ -73,7 +73,7 @@ test('one request reads several tiered partitions within its limit', async () =>
   assert.deepEqual(await sizes(1), [batchBytes, 0, 0, 0]);
 });
 
-test('ListOffsets finds places and times in the tier', async () => {
+test('ListOffsets finds offsets and timestamps in the tier', async () => {
   const found = async (at: number) => (await lookUp(client.wire, 'old', 0, at)).offset;
   assert.deepEqual(await Promise.all([-1, -2, -3, -4, -5, -6].map(found)), [50, 0, 24, 45, 44, 45]);
   const times = [0, startMs + 12, startMs + 35, startMs + 503, startMs + 505];
@@ -87,7 +87,7 @@ test('DeleteRecords moves the log start within the tier', async () => {
   assert.equal(await client.fetchError('old', 1, 26), errorCode.OFFSET_OUT_OF_RANGE);
 });
 
-test('a share group begins at a time in the tier, and reads on from there', async () => {
+test('a share group starts at a timestamp in the tier, and consumes from there', async () => {
   await using own = await connect({ bootstrap: node.bootstrap });
   const set = new Map([['share.auto.offset.reset', 'by_duration:PT24H']]);
   await alterConfigs(own, { type: resourceType.group, name: 'workers' }, { set });
@@ -102,7 +102,7 @@ test('a share group begins at a time in the tier, and reads on from there', asyn
   });
 });
 
-test('a delayed record is seen once when it lies in the tier', async () => {
+test('a tiered delayed record is delivered once', async () => {
   await client.createTopic('late', 1, { configs: { ...configs, 'millrace.delayed.delivery': 'true' } });
   await using own = await connect({ bootstrap: node.bootstrap });
   await using producer = own.producer();
@@ -154,7 +154,7 @@ test('the tier is read after a move to another directory and a crash', async (t)
   assert.deepEqual(offsets, [...offsets.keys()]);
 });
 
-test('a log that has lost its file of leader epochs takes them from the tier, and keeps its records there', async (t) => {
+test('a log that has lost its leader epoch checkpoint restores it from the tier, and keeps its tiered records', async (t) => {
   await node.kill();
   for (const directory of [first, second]) rmSync(join(directory, 'epochs-0/leader-epoch-checkpoint'), { force: true });
   await node.restart();

@@ -1,4 +1,4 @@
-/** The thread for tiered storage is a client of its cluster, and gets in where the listeners are closed. */
+/** The tiered storage thread is a client of its own cluster, so it must authenticate on secured listeners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';

@@ -1,4 +1,4 @@
-/** Nodes use TLS among themselves: a quorum of three with replication, also with a node of Apache Kafka. */
+/** TLS between the nodes of a replicating three-node quorum, which may include Apache Kafka. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { connect } from '../../client/client.ts';
@@ -41,7 +41,7 @@ async function replicates(cluster: TestCluster): Promise<void> {
   );
 }
 
-it('three nodes replicate over TLS, and show each other their certificates', async (t) => {
+it('three nodes replicate over mutual TLS', async (t) => {
   const cluster = await TestCluster.start(
     [1, 2, 3].map((id) => member(id, 'millrace')),
     t,
@@ -49,7 +49,7 @@ it('three nodes replicate over TLS, and show each other their certificates', asy
   await replicates(cluster);
 });
 
-it('nodes do the same with a node of Apache Kafka', async (t) => {
+it('nodes replicate over TLS with an Apache Kafka node', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cluster = await TestCluster.start([member(1, 'millrace'), member(2, 'millrace'), member(3, 'apache')], t);
   await replicates(cluster);

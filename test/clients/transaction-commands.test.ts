@@ -1,4 +1,4 @@
-/** `kafka-transactions` beside that of Apache Kafka, on a node with open, committed and hanging transactions. */
+/** Compares `kafka-transactions` with Apache Kafka's, on a node with open, committed and hanging transactions. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const properties = {
   'transaction.partition.verification.enable': 'false',
 };
 
-test('kafka-transactions prints and does what that of Apache Kafka does', async (t) => {
+test("kafka-transactions has the same output and effects as Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());
@@ -35,7 +35,7 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
   const coordinatorOf = { transaction: 'committed' };
   throwIfError((await client.call(apiKey.EndTxn, end, { coordinatorOf, newestVersion: 4 })).errorCode, 'EndTxn');
   for (const id of ['open-apache', 'open-native']) await openTransaction(client, id, 'orders');
-  // A producer that no coordinator knows, and one whose transaction does not count this topic.
+  // A producer unknown to the coordinator, and one whose transaction does not include this topic.
   const unknown = { producerId: 777_777n, producerEpoch: 3 };
   const stray = await openTransaction(client, 'stray', 'orders');
   for (const name of ['lost-apache', 'lost-native']) {
@@ -100,7 +100,7 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
     [/^kafka-transactions\.sh: error: /g, 'error: '],
     [/^4\.4\.0.*/g, '4.4.0'],
     [/\.+( Enable debug logging for additional detail\.)?$/gm, ''],
-    // Here Apache Kafka's command says less of the reason, or shows its own calls.
+    // Here Apache Kafka's command gives a less specific reason, or prints its internal calls.
     [/(?<=^Failed to (list transactions|describe 1 topics): ).*/gm, 'REASON'],
     [/(?<=^Failed to describe producers for partition \S+ on (leader|broker 9): ).*/gm, 'REASON'],
     // The producer's id, and how long the transaction has been open.
@@ -124,7 +124,7 @@ test('kafka-transactions prints and does what that of Apache Kafka does', async 
   assert.match(stdout, /^stray +\t1 +\t\d+ +\tOngoing +\t$/m);
 });
 
-/** The last sentence, on one line: the usage is each side's own, and so is why a number is none. */
+/** The last sentence on one line. The usage text and the reason for an invalid number differ between the commands. */
 function usageError(text: string): string {
   const words = text.replaceAll(/\s+/g, ' ');
   return words.slice(words.indexOf(' error: ') + 1).replace(/(could not convert '.*?' to \w+).*/, '$1\n');

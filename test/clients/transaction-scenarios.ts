@@ -1,4 +1,4 @@
-/** Scenarios of transactions, step by step, whose responses two coordinators should agree in. */
+/** Step-by-step transaction scenarios for comparing the responses of two coordinators. */
 import type { Client } from '../../client/client.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorName } from '../../engine/protocol/errors.ts';
@@ -53,10 +53,10 @@ export async function scenarios(client: Client): Promise<unknown[]> {
   return told;
 }
 
-/** Clients of a transaction that timed out in the last epoch of its producer id, by how they go on. */
+/** Clients whose transaction timed out in the last producer epoch, named after their next action. */
 const lateClients = ['late: abort', 'late: init', 'late: write'] as const;
 
-/** What clients are told whose partition or offsets are not part of a transaction, or not yet. */
+/** The errors for partitions and offsets that have not been added to the transaction. */
 export async function errors(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
   const producer = new RawProducer(client, 'hasty batch', topic);
@@ -98,7 +98,7 @@ export async function lateScenarios(client: Client): Promise<unknown[]> {
 
 const replacedClient = 'replaced in its last epoch';
 
-/** Where we differ on purpose: what an older epoch is told in the last one, and the epoch of a client that begins then. */
+/** Deliberate differences in the last epoch: the error for an older epoch, and the epoch of a new client. */
 export async function lastEpochDifferences(client: Client): Promise<number[]> {
   const producer = new RawProducer(client, replacedClient, topic);
   const last = await producer.init();
@@ -107,7 +107,9 @@ export async function lastEpochDifferences(client: Client): Promise<number[]> {
   return [older.errorCode, (await producer.init()).producerEpoch];
 }
 
-/** Ids that are used at random, and their epochs before. Transactions of a hasty one time out at once. */
+/**
+ * The kinds of random transactional IDs, with their initial epochs. Transactions of `hasty` IDs time out immediately.
+ */
 const randomKinds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as const;
 
 const stepsPerScenario = 200;
@@ -149,7 +151,7 @@ class RandomClient {
   private readonly random: SeededRandom;
   private readonly isHasty: boolean;
   private readonly identities: Identity[] = [];
-  /** Producer ids in the order in which responses named them: two clusters give out different ones. */
+  /** Producer IDs in order of first appearance, because the two clusters allocate different ones. */
   private readonly producerIds: bigint[] = [];
   /** Identities that have ended a transaction in the older protocol. */
   private readonly keptEpochs = new Set<string>();
@@ -191,7 +193,7 @@ class RandomClient {
     const step = pickWeighted(random, stepWeights);
     const isLast = this.recorded.producerEpoch === lastEpoch;
     const isOpen = this.recorded.transactionState === 'Ongoing';
-    // We differ on purpose if the coordinator aborts in the last epoch: for a client that begins, or after a time-out.
+    // Millrace deliberately differs when the coordinator aborts in the last epoch, for a new client or on timeout.
     const abortsOpen = isOpen && (step === 'new client' || step === 'init');
     const timesOut = this.isHasty && (step === 'add' || step === 'add as a broker');
     if (isLast && (abortsOpen || timesOut)) return nothing;
@@ -216,7 +218,7 @@ class RandomClient {
         this.keptEpochs.add(this.name(identity));
         return [`${end} without epochs`, await producer.end(identity, isCommit, 4)];
       case 'end':
-        // Apache Kafka takes this for a repeated request, and we refuse it on purpose.
+        // Apache Kafka treats this as a retry, whereas Millrace deliberately rejects it.
         if (this.mayHaveOlderSuccessor(identity)) return nothing;
         return [end, await producer.end(identity, isCommit)];
     }

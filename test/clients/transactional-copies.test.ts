@@ -1,6 +1,6 @@
 /**
- * Records are copied from one topic to another in transactions, with the offsets they were read at, while nodes are
- * killed: readers of what is committed see each of them once.
+ * Records are copied between topics in transactions, together with their consumed offsets, while nodes are killed. A
+ * read_committed consumer must see each record exactly once.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -18,7 +18,7 @@ const source = 'source';
 const target = 'target';
 const group = 'copiers';
 const transactionalId = 'copier';
-/** Kinds of keys that have a coordinator. */
+/** FindCoordinator key types. */
 const [ofGroups, ofTransactions] = [0, 1];
 const records = 3000;
 const properties = {
@@ -73,7 +73,7 @@ async function copyAndCheck({ bootstrap, replicationFactor, disturb }: Scenario)
   assert.deepEqual(await wrongNumbers(client, target, records), []);
 }
 
-test('what is copied in transactions is there once, though the node is killed twice', async (t: TestContext) => {
+test('a transactional copy is exactly-once although the node is killed twice', async (t: TestContext) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({ properties: { ...properties, ...singly } }, t);
   await copyAndCheck({
@@ -86,11 +86,11 @@ test('what is copied in transactions is there once, though the node is killed tw
   });
 });
 
-test('what is copied in transactions is there once, though its coordinators are killed', async (t: TestContext) => {
+test('a transactional copy is exactly-once although its coordinators are killed', async (t: TestContext) => {
   if (!requireApacheKafka(t)) return;
   const members = [1, 2, 3].map((id) => ({ id, of: 'millrace', roles: 'broker,controller', properties }) as const);
   const cluster = await TestCluster.start(members, t);
-  // The same partition has this id and the copier's, and so the next coordinator finds it with these epochs.
+  // This ID shares a partition with the copier's, so the next coordinator loads it with these epochs.
   await storeEpochs(cluster.bootstrap(), { java: lastEpoch - 30 });
   await copyAndCheck({
     bootstrap: cluster.bootstrap(),

@@ -1,4 +1,4 @@
-/** Transactions: the coordinator beside Apache Kafka's, and real clients. */
+/** Compares the transaction coordinator with Apache Kafka's, and tests it with real clients. */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -57,7 +57,7 @@ async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly s
   return byId;
 }
 
-test('the coordinator responds and records what that of Apache Kafka does', async (t) => {
+test("the coordinator's responses and records match Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const [directory, logDirectory] = [join(home, 'ours'), join(home, 'theirs')];
@@ -126,7 +126,7 @@ async function count(client: Client, name: string, isolation: 'read_committed' |
   return records;
 }
 
-test('the Java producer commits its transactions, and offsets and aborted ones of kafkajs count as they should', async (t) => {
+test("the Java producer commits transactions, and kafkajs's transactional offsets and aborts take effect", async (t) => {
   const node = await startMillrace({ properties }, t);
   await using client = await connect({ bootstrap: node.bootstrap });
   for (const name of ['from-java', 'source', 'target']) {

@@ -1,4 +1,4 @@
-/** docs/getting-started/tutorial.md, typed on hosts that are directories and ports of this machine. */
+/** Runs docs/getting-started/tutorial.md, with local directories and ports standing in for hosts. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -42,7 +42,7 @@ function blocksIn(text: string): PageBlock[] {
 
 export class TypedPage {
   readonly hosts: readonly PageHost[];
-  /** Those that were not typed yet, in order. */
+  /** The blocks that have not been run yet, in order. */
   readonly blocks = blocksIn(page);
   private readonly variables = this.blocks.shift()!.text;
 
@@ -68,7 +68,7 @@ export class TypedPage {
       .join(',');
   }
 
-  /** Types the next blocks, each on its hosts, and returns what they printed. */
+  /** Runs the next blocks on their hosts, and returns their output. */
   async next(count = 1): Promise<string> {
     let printed = '';
     for (const { where, text } of this.blocks.splice(0, count)) {

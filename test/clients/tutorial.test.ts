@@ -1,4 +1,7 @@
-/** docs/getting-started/tutorial.md as it is typed, under load. Between its steps, the same cluster meets the rest of `balance` and `node`. */
+/**
+ * Runs docs/getting-started/tutorial.md verbatim under load. The other `balance` and `node` commands are tested on the
+ * same cluster between its steps.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

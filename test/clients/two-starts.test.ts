@@ -1,4 +1,4 @@
-/** One directory, one node: a second start, of ours or of Apache Kafka, is refused and changes nothing. */
+/** A second Millrace or Apache Kafka node on the same directory refuses to start and changes nothing. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -54,8 +54,8 @@ async function propertiesFile(
 }
 
 /**
- * Apache Kafka as a controller alone: it takes the lock before it opens the metadata log. A node that is a broker too
- * takes it only afterwards, and until then it writes into a log that is not its own.
+ * Configures Apache Kafka as a dedicated controller, which takes the lock before it opens the metadata log. A combined
+ * node takes it only afterwards, and would write to the other node's log until then.
  */
 async function controllerFile(t: TestContext, directory: string): Promise<string> {
   const [, controllerPort] = await freePorts(2);
@@ -67,7 +67,7 @@ async function controllerFile(t: TestContext, directory: string): Promise<string
   });
 }
 
-/** Of a node that runs: it writes its checkpoints again now and then, each to a file beside the old one first. */
+/** The file names of a running node, without the temporary files of its periodic checkpoint writes. */
 function namesIn(directory: string): string[] {
   const names = readdirSync(directory, { recursive: true }).map(String);
   return names.filter((name) => !name.endsWith('.tmp')).sort();
@@ -91,11 +91,11 @@ test('npm start twice: the first serves, the second is refused in one line and t
   await node.stop();
   await node.restart();
   assert.ok(!node.output().includes('formatted '));
-  // The same ports: refused for the ports, whatever else may be.
+  // With the same ports, the port conflict is reported first.
   const second = await runCommand('npm', ['start', '--silent', '--', file], { cwd: root });
   assert.notEqual(second.code, 0);
   assert.match(second.stderr, /^millrace: .*\b(in use|EADDRINUSE)\b/m);
-  // Ports of its own: refused for the directory, while the quiet node's files stay as they are.
+  // With different ports, the directory lock is reported, and the idle node's files are untouched.
   const other = await propertiesFile(t, directory);
   const before = namesIn(directory);
   const third = await runCommand('npm', ['start', '--silent', '--', other], { cwd: root });
@@ -166,7 +166,7 @@ test('a first start formats every directory and says so in one line', async (t) 
   await node.stop();
 });
 
-test('a node with a configuration file starts on new directories after the command that its rejection names', async (t) => {
+test('a node with a config file starts on new directories after the command that its error suggests', async (t) => {
   const directory = join(tempDirFor(t), 'data');
   const options = { directory, without: ['millrace.format.new.directories'] };
   const node = new Millrace(options, await freePorts(2), makeTempDir('millrace-node-'));
@@ -184,7 +184,7 @@ test('a node with a configuration file starts on new directories after the comma
   await node.stop();
 });
 
-test('--override wins over the file; keys that nobody knows and keys without effect are named at start', async (t) => {
+test('--override wins over the file, and unknown or ineffective keys are logged at startup', async (t) => {
   const properties = { 'num.partitions': '2', 'default.replication.factor': '1', 'num.partition': '5' };
   const overrides = { 'num.partitions': '3', 'log.preallocate': 'true' };
   const node = await startMillrace({ properties, overrides }, t);
@@ -198,7 +198,7 @@ test('--override wins over the file; keys that nobody knows and keys without eff
   await node.stop();
 });
 
-test('a properties file that cannot be is refused in one line', async (t) => {
+test('an invalid properties file is rejected in one line', async (t) => {
   const directory = tempDirFor(t);
   const wrong: readonly Record<string, string>[] = [
     { 'num.partitions': 'many' },

@@ -1,4 +1,4 @@
-/** A new coordinator has records that are not committed, and too few replicas to commit them: Apache Kafka's, and ours. */
+/** A new Apache Kafka or Millrace coordinator has uncommitted records, and too few replicas to commit them. */
 import assert from 'node:assert/strict';
 import { kill } from 'node:process';
 import { test } from 'node:test';
@@ -91,7 +91,7 @@ async function sizeOf(port: number, topic: string): Promise<bigint> {
   return topics.flatMap(({ partitions }) => partitions).reduce((sum, { partitionSize }) => sum + partitionSize, 0n);
 }
 
-/** How many partitions of `__transaction_state` do not tell a consumer where they end. */
+/** The number of `__transaction_state` partitions that report no end offset to consumers. */
 async function unknownEnds(port: number): Promise<number> {
   const partitions = [0, 1, 2].map((partitionIndex) => ({ partitionIndex, timestamp: -1n }));
   const request = { replicaId: -1, topics: [{ name: '__transaction_state', partitions }] };
@@ -114,14 +114,17 @@ function respondOnceLoaded(request: Request, port: number): Promise<string> {
   }, 'a response from the new coordinator');
 }
 
-/** To the heartbeat, the addition and SyncGroup. docs/reference/compatibility.md says why the last two differ. */
+/**
+ * The errors for the heartbeat, AddPartitionsToTxn and SyncGroup. docs/reference/compatibility.md explains why the last
+ * two differ.
+ */
 const expected = {
   millrace: ['COORDINATOR_NOT_AVAILABLE', 'CONCURRENT_TRANSACTIONS', 'COORDINATOR_NOT_AVAILABLE'],
   apache: ['COORDINATOR_NOT_AVAILABLE', 'NONE', 'NONE'],
 };
 
 for (const program of ['millrace', 'apache'] as const) {
-  test(`a new coordinator is asked for what only its uncommitted records say (${program})`, async (t) => {
+  test(`a new coordinator gets requests that depend on its uncommitted records (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties });
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };

@@ -13,7 +13,7 @@ const ids = [1, 2, 3, 4, 5];
 const [port, controllerPort] = [9092, 9093];
 const watched = 'the host of a broker is reachable';
 
-/** Ends when the kernel drops a connection. With a backlog of one, it takes two for each thread that listens. */
+/** Connects until the kernel drops a connection. With a backlog of one, each listening thread queues two. */
 const fillAcceptQueue = `
   const next = () => require('node:net').connect({ host: process.argv[1], port: ${port}, timeout: 300 })
     .once('connect', function () { this.destroy(); next(); })
@@ -70,7 +70,7 @@ test('a vanished host is replaced, although it ran the active controller, and a 
   await tool('console-producer', heir, '--topic t', 'after\n');
   const read = await tool('console-consumer', heir, '--topic t --partition 0 --offset earliest --max-messages 2');
   assert.equal(read, 'before\nafter\n');
-  // The stopped broker fell silent first. Only the host without a cable has missed it.
+  // The stopped broker went silent first, but only the disconnected host found it unreachable.
   for (const node of nodes.filter(({ place }) => place.id !== gone)) {
     assert.equal(timesSaid(node, 'the host of a broker is unreachable', stopped), 0);
   }

@@ -25,7 +25,7 @@ const checkpointFile = 'recovery-point-offset-checkpoint';
 const config = { segmentBytes: 1500, indexIntervalBytes: 150 };
 
 interface Mark {
-  /** All below was said to be durable. */
+  /** All records below this offset were reported durable. */
   readonly durableEnd: number;
 }
 
@@ -51,7 +51,7 @@ class Workload {
     this.#random = random;
   }
 
-  /** Appends a turn's batches, and sometimes flushes and writes the recovery point down. */
+  /** Appends one turn's batches, and sometimes flushes and checkpoints the recovery point. */
   async turn(log: PartitionLog, disk: RecordingDisk<Mark>): Promise<void> {
     if (this.#random.oneIn(12)) this.#epoch++;
     for (let batches = 1 + this.#random.below(3); batches > 0; batches--) this.#stage(log);
@@ -109,11 +109,11 @@ async function recovered(state: CrashState<Mark>, fixture: LogFixture): Promise<
   return openTestLog(new SimulatedDisk(state.image), fixture, { cleanShutdown: false, recoveryPoint, config });
 }
 
-/** Every record that is there is one that was appended, in its place, and none that was durable is missing. */
+/** Checks that every surviving record is at its original offset, and that no durable record is missing. */
 async function checkRecords(log: PartitionLog, state: CrashState<Mark>, appended: readonly Appended[]): Promise<void> {
   const durableEnd = state.marks.at(-1)?.durableEnd ?? 0;
   assert.ok(log.logEndOffset >= durableEnd, `log ends at ${log.logEndOffset}, durable was ${durableEnd}`);
-  // Before the first flush the name of the first segment may be lost and that of the second be kept.
+  // Before the first flush, the first segment's directory entry may be lost while the second's survives.
   assert.ok(log.logStartOffset === 0 || durableEnd === 0, `log starts at ${log.logStartOffset}`);
   let index = appended.findIndex((batch) => batch.baseOffset === log.logStartOffset);
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
@@ -147,7 +147,7 @@ async function checkIndexes(log: PartitionLog, appended: readonly Appended[]): P
   }
 }
 
-/** Producers and aborted transactions are as the records that are left make them. */
+/** Checks that the producer state and aborted transactions match the surviving records. */
 async function checkProducers(log: PartitionLog, appended: readonly Appended[]): Promise<void> {
   const producers = new Map<number, { lastSequence: number; firstOffset: number }>();
   const aborted: [producerId: number, firstOffset: number, lastOffset: number][] = [];
@@ -173,7 +173,7 @@ async function checkProducers(log: PartitionLog, appended: readonly Appended[]):
   );
 }
 
-/** The log goes on where it ended. */
+/** Checks that appends continue at the log end offset. */
 async function checkAppend(log: PartitionLog): Promise<void> {
   const baseOffset = log.nextOffset;
   const bytes = testBatch({ baseOffset, partitionLeaderEpoch: 1000 });

@@ -1,4 +1,4 @@
-/** Brokers of a cluster of real processes die: others lead at once, long before any session could be over. */
+/** When a broker process dies, leadership moves immediately, long before its session could expire. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -9,7 +9,7 @@ import { callOnce } from '../support/clients/test-connection.ts';
 import { type ClusterNode, type Place, reached, startQuorum } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
-/** Nobody's session is over before the test is. */
+/** No session expires during the test. */
 const longSessions = { 'broker.session.timeout.ms': '600000' };
 const topic = 't';
 

@@ -23,7 +23,7 @@ function checkpoint(directory: string, name: string): Map<number, number> {
   return offsets;
 }
 
-test('SIGTERM under load: nothing acknowledged is missing, and the checkpoints tell where the logs end', async (t) => {
+test('SIGTERM under load loses no acknowledged record, and the checkpoints match the log ends', async (t) => {
   const node = await startMillrace({}, t);
   const setUp = await TestConnection.connect(node.port);
   const request = { topics: [{ name: topic, numPartitions: partitions, replicationFactor: 1 }], timeoutMs: 30_000 };
@@ -51,7 +51,7 @@ test('SIGTERM under load: nothing acknowledged is missing, and the checkpoints t
     for (const [partition, producer] of producers.entries()) {
       const records = await readPartition(client, topic, partition);
       assert.equal(highWatermarks.get(partition), records.length);
-      // A recovery point lies within the segment that it speaks of: at most one below the end.
+      // A recovery point lies within its segment, so it may be one below the log end offset.
       assert.ok(recoveryPoints.get(partition)! >= records.length - 1, `${recoveryPoints.get(partition)}`);
       assert.equal(new Set(records.map(({ value }) => value)).size, records.length);
       for (const { offset, value } of producer.acknowledged) assert.equal(records[offset].value.trimEnd(), value);

@@ -7,7 +7,7 @@ import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 
 const partitions = 6;
-/** About the first ten small collections find what the start and the first requests leave. */
+/** Roughly the first ten minor GCs still see objects from startup and the first requests. */
 const wantedCollections = 20;
 const withTrace = ['/bin/sh', '-c', 'exec "$0" --trace-gc "$@"'];
 
@@ -26,7 +26,7 @@ async function produceToWaiting(port: number, partition: number, isDone: () => b
   consumer.close();
 }
 
-/** The small collections of the heap that has had the most. */
+/** The minor GCs of the most frequently collected heap. */
 function collectionsIn(output: string): { before: number; after: number }[] {
   const heaps = new Map<string, { before: number; after: number }[]>();
   for (const [, heap, before, after] of output.matchAll(/:(0x\w+)\] .* Scavenge ([\d.]+) \S+ -> ([\d.]+)/g)) {
@@ -37,7 +37,7 @@ function collectionsIn(output: string): { before: number; after: number }[] {
   return max;
 }
 
-/** The share of the allocated memory that survived the last small collections. */
+/** The fraction of allocated memory that survived the last minor GCs. */
 function keptShare(output: string): number {
   const collections = collectionsIn(output);
   assert.ok(collections.length >= wantedCollections, output);
@@ -47,7 +47,7 @@ function keptShare(output: string): number {
   return kept / allocated;
 }
 
-test('small collections leave nothing of fetches that waited', async (t) => {
+test('delayed fetches do not survive a minor GC', async (t) => {
   const node = await startMillrace({ behind: withTrace, properties: { 'num.io.threads': '1' } }, t);
   await createTopic(node.port, 'river', partitions);
   const untilMs = performance.now() + 60_000;

@@ -40,13 +40,13 @@ async function producersOf(log: PartitionLog): Promise<string[]> {
   return entries.map(([id, entry]) => `${id} ${entry.epoch} ${entry.lastSequence} ${entry.lastOffset}`).sort();
 }
 
-/** What the keys come to that readers of committed records see. */
+/** The expected final value of each key for a read_committed consumer. */
 interface Expected {
   readonly newest: ReadonlyMap<string, string | null>;
   readonly aborted: ReadonlySet<number>;
 }
 
-/** The newest record of each key is there; where that deletes the key, it or nothing. */
+/** Checks that the latest record of each key survives. A tombstone may be absent. */
 function checkNewest(records: readonly ModelRecord[], { newest, aborted }: Expected, what: string): void {
   const left = new Map<string, string | null>();
   for (const { key, value, offset } of records) if (key !== null && !aborted.has(offset)) left.set(key, value);
@@ -83,7 +83,7 @@ async function filledDisk(fixture: LogFixture, random: SeededRandom): Promise<[S
   return [disk, model];
 }
 
-it('each state that a power failure leaves of a cleaning is the log before it, or after', async (t) => {
+it('segment replacement is atomic across power failures', async (t) => {
   const random = new SeededRandom(seed);
   const fixture = logFixture(compression);
   const [filled, model] = await filledDisk(fixture, random);
@@ -146,7 +146,7 @@ it('each state that a power failure leaves of a cleaning is the log before it, o
   };
   await checkAll(start, disk.recorded, []);
   const once = states;
-  // And the next process may be cut off while it puts things right.
+  // The next process may also crash during recovery.
   let number = 0;
   for (const { image, marks } of crashStates(start, disk.recorded, { random, maxDropped: 3, dropsPerStep: 5 })) {
     if (marks.length === 0 || !hasSwap(image.files) || number++ % 40 !== 0) continue;

@@ -24,7 +24,7 @@ class KeyedLoad {
     this.#topic = topic;
   }
 
-  /** A batch of 20 records of 50 keys; now and then one is deleted. */
+  /** Produces a batch of 20 records over 50 keys, with occasional tombstones. */
   async produce(): Promise<void> {
     const builder = new BatchBuilder({});
     for (let record = 0; record < 20; record++) {
@@ -51,7 +51,7 @@ function assertNewest(records: readonly KeyedRecord[], newest: ReadonlyMap<strin
 function sizeOf(node: Millrace, log: string): number {
   const directory = join(node.directory, log);
   const names = readdirSync(directory).filter((name) => name.endsWith('.log'));
-  // One that was replaced meanwhile is no more.
+  // A segment may have been replaced since the listing.
   return names.reduce(
     (bytes, name) => bytes + (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0),
     0,
@@ -93,7 +93,7 @@ test('a compacted topic is cleaned while it is written and read, and its checkpo
   await node.restart();
   const again = await NodeClient.connect(node.port, t);
   const kept = await readKeyed(again.wire, 'compacted', 0);
-  // It may have been cleaned once more; nothing else happens to it.
+  // The log may have been cleaned again, but must be otherwise unchanged.
   assertNewest(kept, load.newest);
   for (const record of kept) assert.ok(records.some((before) => isDeepStrictEqual(before, record)));
 });
@@ -116,7 +116,7 @@ test('a kill in the middle of cleaning loses no key', async (t) => {
   assertNewest(await readKeyed(client.wire, 'killed', 0), newest);
 });
 
-test('tombstones go when delete.retention.ms is over, and compact,delete deletes segments too', async (t) => {
+test('tombstones are removed after delete.retention.ms, and compact,delete also deletes segments', async (t) => {
   const node = await startMillrace({ properties: { ...quickCleaner, 'log.retention.check.interval.ms': '200' } }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('brief', 1, { configs: { ...compacted, 'delete.retention.ms': '0' } });
@@ -124,7 +124,7 @@ test('tombstones go when delete.retention.ms is over, and compact,delete deletes
   for (const value of [Buffer.from('value'), null]) builder.append(Date.now(), Buffer.from('gone'), value);
   assert.equal((await client.produce('brief', 0, builder.build(checksum))).errorCode, 0);
   const load = new KeyedLoad(client, 'brief');
-  // Only what is dirty is looked at: a tombstone goes with the second cleaning that meets it.
+  // Only dirty logs are cleaned, and a tombstone is removed by the second cleaning that sees it.
   await eventually(async () => {
     for (let batch = 0; batch < 20; batch++) await load.produce();
     const records = await readKeyed(client.wire, 'brief', 0);
@@ -138,7 +138,7 @@ test('tombstones go when delete.retention.ms is over, and compact,delete deletes
   await eventually(async () => (await client.offset('both', 0, -2)) > 0, 'its oldest segments are deleted');
 });
 
-test('a log with a broken batch is named once and left as it is, and the others are cleaned', async (t) => {
+test('a log with a corrupt batch is reported once and skipped, and the others are cleaned', async (t) => {
   const quiet = { ...quickCleaner, 'log.cleaner.enable': 'false' };
   const node = await startMillrace({ properties: { ...quiet, 'log.cleaner.backoff.ms': '50' } }, t);
   const client = await NodeClient.connect(node.port, t);

@@ -55,7 +55,7 @@ test('batches of every codec are stored under the codec of the topic, in the ord
     await client.createTopic(topic, 1, { configs: { 'compression.type': type, ...levels } });
     const sent: string[] = [];
     for (const from of Object.keys(codecs)) {
-      // Small and large batches in turn: some are done on the shard, some are away for a while.
+      // Alternate small and large batches, so that some are handled on the shard and some are offloaded.
       const values = Array.from({ length: 300 }, (_, n) => `${from}-${n}-${'x'.repeat(n % 100 < 50 ? 10 : 2000)}`);
       sent.push(...values);
       const args = ['-b', node.bootstrap, '-P', '-t', topic, '-p', '0', '-X', `compression.codec=${from}`];
@@ -74,7 +74,7 @@ test('batches of every codec are stored under the codec of the topic, in the ord
   }
 });
 
-test('the level that a topic sets for its codec tells how small its batches become', async (t) => {
+test("a topic's compression level affects the size of its batches", async (t) => {
   const client = await NodeClient.connect(node.port, t);
   const random = new SeededRandom(1);
   const words = Array.from({ length: 40 }, (_, n) => `${'aeiou'[n % 5]}${n * n}`);
@@ -98,14 +98,14 @@ test('the level that a topic sets for its codec tells how small its batches beco
   }
 });
 
-test('requests of one connection keep their order while the first is away in the background', async (t) => {
+test('requests on one connection keep their order while the first is offloaded', async (t) => {
   const client = await NodeClient.connect(node.port, t);
   const other = await NodeClient.connect(node.port, t);
   await client.createTopic('zstd', 2, { configs: { 'compression.type': 'zstd', 'max.message.bytes': '8000000' } });
   const large = { count: 3000, valueBytes: 1000 };
   for (let round = 0; round < 5; round++) {
     const away = client.produce('zstd', 0, large);
-    // Another partition goes on meanwhile, and responds whatever becomes of the first.
+    // Another partition keeps serving, whatever happens to the first.
     assert.equal((await other.produce('zstd', 1)).errorCode, 0);
     const { errorCode, baseOffset } = await away;
     assert.deepEqual([errorCode, baseOffset], [0, BigInt(round * 3001)]);
@@ -129,7 +129,7 @@ test('LogAppendTime is written into large compressed batches too', async (t) => 
   assert.equal((await client.read('stamped')).length, 4000);
 });
 
-test('bombs are refused, and the node goes on', async (t) => {
+test('decompression bombs are rejected, and the node keeps running', async (t) => {
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('bombed', 1, { configs: { 'max.message.bytes': '100000000' } });
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {

@@ -1,4 +1,4 @@
-/** A node in a container uses no more memory than the container may, whatever the machine has. */
+/** A node stays within its container's memory limit, however much memory the machine has. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -12,8 +12,8 @@ import { skipForWant } from '../support/nodes/skip.ts';
 const limitBytes = 300 * 1024 * 1024;
 
 /**
- * Runs a command that finds the limit where the kernel shows a container's: in a mount namespace of its own, with files in
- * place of /sys/fs/cgroup. No cgroup of the machine is touched, and what the process used is measured instead.
+ * Runs a command in a mount namespace whose fake /sys/fs/cgroup shows a memory limit. No real cgroup is touched, so the
+ * test measures memory use instead.
  */
 const asLimited = `
 mount -t tmpfs tmpfs /sys/fs/cgroup
@@ -39,7 +39,7 @@ function unfinishedRequest(): Buffer {
 
 async function beginProducing(port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
-  // The node may close it: it holds memory that others wait for.
+  // The node may close this connection, because it holds memory that others are waiting for.
   socket.on('error', () => {});
   await once(socket, 'connect');
   await new Promise((written) => socket.write(unfinishedRequest(), written));
@@ -56,7 +56,7 @@ test('a node in a container of 300 MB stays below that with 300 slow producers',
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('other', 1);
   assert.equal((await client.produce('other', 0)).errorCode, 0);
-  // The kernel takes pages of files back before it kills a process: they do not count.
+  // File-backed pages do not count, because the kernel reclaims them before it kills a process.
   const usedKb = Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${node.pid}/status`, 'utf8'))?.[1]);
   assert.ok(usedKb > 0 && usedKb * 1024 < limitBytes, `${usedKb} KB`);
   for (const producer of producers) producer.destroy();

@@ -1,6 +1,6 @@
 /**
- * Power failures in the middle of everything that is kept on disk. A normal run looks at a sample of the states that
- * they leave; `node test/crash/run-crash-states.ts` at all.
+ * Power failures during every kind of disk write. A normal run checks a sample of the crash states, and `node
+ * test/crash/run-crash-states.ts` checks all of them.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

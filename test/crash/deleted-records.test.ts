@@ -1,4 +1,4 @@
-/** Records that were deleted are not there again. */
+/** Deleted records never reappear. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -21,7 +21,7 @@ test('records stay deleted after kill -9 once DeleteRecords has responded', asyn
   assert.equal(await again.offset('t', 1, -1), 11);
 });
 
-test('records can be deleted unless their topic is compacted only, also where it keeps everything else', async (t) => {
+test('DeleteRecords works unless the topic is compact-only, even if the topic otherwise retains everything', async (t) => {
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);
   const codes = [];

@@ -1,4 +1,4 @@
-/** Log directories of a broker fail in a cluster: others lead at once what lay in them, long before a heartbeat is due. */
+/** When a log directory fails, leadership of its partitions moves immediately, long before the next heartbeat. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const broken = 11;
 const sound = 12;
 const topic = 't';
 
-/** A controller, a broker of two log directories that can be made to fail, and a broker that stays well. */
+/** Starts a controller, a broker with two fault-injectable log directories, and a healthy broker. */
 async function start(t: TestContext, data: readonly string[], metadata: string): Promise<TestCluster> {
   const dirs = { 'log.dirs': data.join(','), 'metadata.log.dir': metadata };
   return TestCluster.start(
@@ -34,7 +34,7 @@ async function start(t: TestContext, data: readonly string[], metadata: string):
   );
 }
 
-test('what lies in a directory that fails is led by others at once; with the last one the broker ends', async (t) => {
+test('leadership moves off a failed directory immediately, and the broker exits when its last directory fails', async (t) => {
   const home = tempDirFor(t);
   const data = [join(home, 'a'), join(home, 'b')];
   const cluster = await start(t, data, join(home, 'metadata'));
@@ -104,12 +104,12 @@ async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): P
   assert.equal((await atBroken.read('alone')).length, 1);
 }
 
-test('records do not wait for followers whose directory has failed, and these do not come back in sync', async (t) => {
+test('produces do not wait for followers whose directory has failed, and those stay out of the ISR', async (t) => {
   const home = tempDirFor(t);
   const data = [join(home, 'a'), join(home, 'b')];
   const [atSoundPort, atBrokenPort] = await freePorts(2);
   const metricsOn = (port: number | undefined) => ({ 'millrace.metrics.listener': `http://127.0.0.1:${port}` });
-  // A replica that stops fetching would otherwise hold up records for so long.
+  // Without failure detection, a replica that stops fetching would block produces for this long.
   const longTimeouts = { ...rare, 'replica.lag.time.max.ms': '600000' };
   const dirs = { 'log.dirs': data.join(','), 'metadata.log.dir': join(home, 'metadata'), ...metricsOn(atBrokenPort) };
   const cluster = await TestCluster.start(
@@ -141,7 +141,7 @@ test('records do not wait for followers whose directory has failed, and these do
   for (const partition of lost) {
     await until(async () => (await inSync(partition)).length === 2, `${topic}-${partition} has two replicas in sync`);
   }
-  // The failed broker fetches the others all the while.
+  // The broker keeps fetching the partitions in its healthy directory.
   for (let round = 0; round < 5; round++) await produceTo([...left, ...lost]);
   for (const partition of lost) assert.deepEqual(await inSync(partition), [1, sound]);
   for (const partition of left) assert.deepEqual(await inSync(partition), [1, broken, sound]);
@@ -155,7 +155,7 @@ test('records do not wait for followers whose directory has failed, and these do
   );
 });
 
-test('a controller ends with the last log directory of its broker, also where its own is well', async (t) => {
+test('a combined node exits when its last log directory fails, even if its metadata directory is healthy', async (t) => {
   const home = tempDirFor(t);
   const data = join(home, 'data');
   const properties = { 'log.dirs': data, 'metadata.log.dir': join(home, 'metadata') };
@@ -168,7 +168,7 @@ test('a controller ends with the last log directory of its broker, also where it
   });
 });
 
-test('a broker none of whose log directories can be had does not start', async (t) => {
+test('a broker without any usable log directory does not start', async (t) => {
   const home = tempDirFor(t);
   const file = join(home, 'file');
   writeFileSync(file, '');
@@ -180,7 +180,7 @@ test('a broker none of whose log directories can be had does not start', async (
   });
 });
 
-/** Its response may still come, or not. */
+/** The request that triggers the failure may or may not get a response. */
 async function endWithTheLast(node: Millrace, data: readonly string[], fail: () => Promise<unknown>): Promise<void> {
   await Promise.allSettled([fail()]);
   const { code, stdout } = await node.ended;

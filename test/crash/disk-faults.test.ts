@@ -1,4 +1,4 @@
-/** Disks that fail under a running node: one directory goes, with one line, and what was acknowledged is there when it is back. */
+/** Disk failures on a running node. The directory goes offline with one log line, and loses no acknowledged record. */
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
@@ -18,10 +18,10 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
-/** The checkpoint files are what a node writes by itself: often, for these tests. */
+/** Checkpoint files are a node's only unprompted writes, so these tests make them frequent. */
 const quick = { 'log.flush.offset.checkpoint.interval.ms': '200' };
 
-/** A node with the metadata log apart and two data directories, and a topic with two partitions in each. */
+/** A node with a separate metadata directory and two data directories, each with two partitions of one topic. */
 class Setting {
   readonly node: Millrace;
   readonly broken: string;
@@ -57,11 +57,11 @@ class Setting {
     return code;
   }
 
-  /** Produces until the directory is given up; the others go on meanwhile. */
+  /** Produces until the directory is offline. The other partitions keep working. */
   async untilOffline(): Promise<void> {
     await eventually(async () => (await this.produce(this.inBroken[0]!)) !== 0, 'the directory is offline');
     await this.assertRefused();
-    // The controller is told, and nobody leads them any more: what is wrong is the disk all the same.
+    // Once the controller knows, the partitions have no leader, but the error is still a storage error.
     for (const partition of this.inBroken)
       await eventually(async () => (await this.client.leader('t', partition)) === -1, 'nobody leads');
     await this.assertRefused();
@@ -80,7 +80,7 @@ class Setting {
     }
   }
 
-  /** The fault is gone: a restart has everything, and goes on. */
+  /** Restarts without the fault, and checks that no record is lost and that produces work. */
   async restart(t: TestContext, more = 0): Promise<void> {
     await this.node.restart();
     this.client = await NodeClient.connect(this.node.port, t);
@@ -92,7 +92,7 @@ class Setting {
     }
   }
 
-  /** As `restart`, and ends the node. */
+  /** Like `restart`, but also stops the node. */
   async checkRestarted(t: TestContext, more = 0): Promise<void> {
     await this.restart(t, more);
     await this.node.stop();
@@ -105,7 +105,7 @@ function partitionsIn(directory: string): number[] {
     .map((name) => Number(name.slice(2)));
 }
 
-test('a write that fails takes its directory offline, alone and with one line', async (t) => {
+test('a failed write takes only its directory offline, with one log line', async (t) => {
   const setting = await Setting.start(t, tempDirFor(t), faultyNode);
   for (const code of ['ENOSPC', 'EIO', 'EROFS', 'EOTHER'] satisfies DiskErrorCode[]) {
     await t.test(code, async () => {
@@ -120,7 +120,7 @@ test('a write that fails takes its directory offline, alone and with one line', 
   await setting.node.stop();
 });
 
-test('a sync that fails takes its directory offline, and nothing that was acknowledged after one is missing', async (t) => {
+test('a failed sync takes its directory offline, and loses no record acknowledged after a sync', async (t) => {
   const setting = await Setting.start(t, tempDirFor(t), faultyNode);
   assert.equal(await setting.client.configure('t', { 'flush.messages': '1' }), 0);
   for (let n = 0; n < 5; n++)
@@ -129,22 +129,23 @@ test('a sync that fails takes its directory offline, and nothing that was acknow
   await setting.untilOffline();
   setFault(setting.broken, 'sync', false);
   await setting.node.stop();
-  // A refused batch may be there: it was written before its sync failed.
+  // A rejected batch may be in the log, because it was written before its sync failed.
   await setting.checkRestarted(t, 3);
 });
 
-test('a directory that vanishes from under the node goes offline, and is whole when it is back', async (t) => {
+test('a directory that vanishes goes offline, and is intact when it returns', async (t) => {
   const setting = await Setting.start(t, tempDirFor(t));
   await rename(setting.broken, `${setting.broken}.aside`);
   await setting.untilOffline();
   await setting.node.stop();
   rmSync(setting.broken, { recursive: true, force: true });
   await rename(`${setting.broken}.aside`, setting.broken);
-  // What finds the directory gone may be a checkpoint, while a batch was written to a file that is still open: it is refused, and there.
+  // A checkpoint may detect the missing directory while a batch is being written to an open file. That batch is
+  // rejected but stored.
   await setting.checkRestarted(t, 3);
 });
 
-test('a directory that becomes read-only goes offline, and is whole when it can be written to again', async (t) => {
+test('a directory that becomes read-only goes offline, and is intact once it is writable again', async (t) => {
   const setting = await Setting.start(t, tempDirFor(t));
   const undo = await makeReadOnly(setting.broken);
   try {
@@ -156,7 +157,7 @@ test('a directory that becomes read-only goes offline, and is whole when it can 
   await setting.checkRestarted(t, 3);
 });
 
-test('a batch that is broken on disk fails what reads it, and nothing else; whole again, it is read', async (t) => {
+test('a corrupt batch fails only the reads that include it, and is readable once repaired', async (t) => {
   const setting = await Setting.start(t, tempDirFor(t));
   const partition = setting.inBroken[0]!;
   for (let n = 0; n < 3; n++) assert.equal(await setting.produce(partition), 0);
@@ -183,7 +184,7 @@ test('a batch that is broken on disk fails what reads it, and nothing else; whol
   await setting.checkRestarted(t);
 });
 
-test('files that may not grow take their directories offline, and do not end the process', async (t) => {
+test('a file size limit takes directories offline without killing the process', async (t) => {
   if (findProgram('prlimit') === null) return void skipForWant(t, 'prlimit');
   const setting = await Setting.start(t, tempDirFor(t));
   await limitFiles(setting.node, 40_000);
@@ -198,7 +199,7 @@ test('files that may not grow take their directories offline, and do not end the
   await setting.checkRestarted(t);
 });
 
-test('a metadata log that cannot be written ends the process with status 1, and every topic that was made is there after', async (t) => {
+test('a metadata log write failure exits with status 1, and loses no created topic', async (t) => {
   const home = tempDirFor(t);
   const path = join(home, 'metadata');
   const isMounted = await mountSmall(path, 1 << 20);
@@ -210,7 +211,7 @@ test('a metadata log that cannot be written ends the process with status 1, and 
   }
 });
 
-test('without a reserve, a log directory that runs full under a producer is called full', async (t) => {
+test('without a reserve, a log directory that a producer fills is reported as full', async (t) => {
   const path = join(tempDirFor(t), 'small');
   if (!(await mountSmall(path, 4 << 20))) return void skipForWant(t, 'a system that lets us mount a file system');
   try {
@@ -251,7 +252,7 @@ async function endWithTheMetadataLog(t: TestContext, home: string, isMounted: bo
   await setting.checkRestarted(t);
 }
 
-/** No file of the process may be made longer than this. */
+/** Sets the file size limit of the node's process. */
 async function limitFiles(node: Millrace, bytes: number): Promise<void> {
   const limited = await runCommand('prlimit', ['--pid', String(node.pid), `--fsize=${bytes}`]);
   assert.equal(limited.code, 0, limited.stderr);

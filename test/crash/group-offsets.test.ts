@@ -1,4 +1,4 @@
-/** Processes and shards die while offsets are committed: every commit that was acknowledged is there afterwards. */
+/** Acknowledged offset commits survive process and shard crashes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -16,14 +16,14 @@ import { until } from '../support/nodes/until.ts';
 const groups = ['one', 'two', 'three', 'four', 'five', 'six'];
 const properties = { 'offsets.topic.num.partitions': '4', 'offsets.topic.replication.factor': '1' };
 
-/** While a coordinator begins, and where it died. */
+/** The transient errors while a coordinator is loading or after it has died. */
 const passing: readonly number[] = [
   errorCode.COORDINATOR_LOAD_IN_PROGRESS,
   errorCode.COORDINATOR_NOT_AVAILABLE,
   errorCode.NOT_COORDINATOR,
 ];
 
-/** Commits one offset after the other until the connection breaks; what was acknowledged last is in `acknowledged`. */
+/** Commits increasing offsets until the connection breaks, and stores the last acknowledged one in `acknowledged`. */
 async function commit(
   port: number,
   groupId: string,
@@ -73,7 +73,7 @@ async function prepare(node: { readonly port: number }): Promise<void> {
   listener.close();
 }
 
-test('kill -9 while offsets are committed: none that was acknowledged is lost', async (t) => {
+test('kill -9 during offset commits loses no acknowledged commit', async (t) => {
   const node = await startMillrace({ properties }, t);
   await prepare(node);
   const acknowledged = new Map<string, bigint>();
@@ -93,7 +93,7 @@ test('kill -9 while offsets are committed: none that was acknowledged is lost', 
   }
 });
 
-test('shards die while offsets are committed: others take no notice, and none that was acknowledged is lost', async (t) => {
+test('shard crashes during offset commits affect no other shard, and lose no acknowledged commit', async (t) => {
   const node = await EmbeddedNode.start(t, { shardDeathsAllowed: 100, properties });
   await prepare(node);
   const acknowledged = new Map<string, bigint>();
@@ -120,7 +120,7 @@ test('shards die while offsets are committed: others take no notice, and none th
   assert.deepEqual(node.fatal, []);
 });
 
-/** A connection that went with its shard is recreated, once there is somebody who listens. */
+/** Keeps committing, and reconnects when a connection dies with its shard. */
 async function commitOnAndOn(
   port: number,
   groupId: string,
@@ -138,7 +138,7 @@ async function commitOnAndOn(
   }
 }
 
-test('a commit that fits into max.message.bytes only compressed is taken, and read again after a restart', async (t) => {
+test('a commit that fits max.message.bytes only when compressed is accepted, and reloaded after a restart', async (t) => {
   const settings = { ...properties, 'offsets.topic.compression.codec': '4' };
   const node = await startMillrace({ properties: settings }, t);
   const count = 600;

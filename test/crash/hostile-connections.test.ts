@@ -1,4 +1,4 @@
-/** Connections that do what no client does, on the sockets of a running node. */
+/** Misbehaving connections to a running node. */
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { after, test } from 'node:test';
@@ -38,7 +38,7 @@ function openSocket(port: number, allowHalfOpen = false): Promise<Socket> {
   });
 }
 
-/** All that comes until the other side is done. */
+/** Everything received until the peer closes the connection. */
 async function received(socket: Socket): Promise<Buffer> {
   const chunks: Buffer[] = [];
   socket.on('data', (chunk) => chunks.push(chunk));
@@ -56,7 +56,7 @@ async function held(node: EmbeddedNode): Promise<number> {
 
 const node = await EmbeddedNode.start({ after });
 
-test('a byte at a time from 400 connections holds up nobody, in memory that goes by what has come', async () => {
+test('400 connections that send a byte at a time block no other client, and use memory in proportion to the bytes received', async () => {
   await createTopic(node.port, 'dripped', 2);
   const before = resourcesInUse(await node.quietStats());
   const sockets = await Promise.all(Array.from({ length: 400 }, () => openSocket(node.port)));
@@ -76,14 +76,14 @@ test('a byte at a time from 400 connections holds up nobody, in memory that goes
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('what came whole of a client that is done sending is served, half a frame is not, and its connection ends', async () => {
+test('after a half-close, complete requests are served, a partial frame is dropped, and the connection closes', async () => {
   await createTopic(node.port, 'half', 1);
   const before = resourcesInUse(await node.quietStats());
   const frames = await Promise.all(['a', 'b', 'c'].map((value) => produceFrame('half', 0, Buffer.from(value))));
   const sender = await openSocket(node.port, true);
   const responses = received(sender);
   sender.end(Buffer.concat(frames));
-  // As at Apache Kafka the end of what it sends is the end of a client: whether it still hears is left open.
+  // As in Apache Kafka, a half-close ends the client, which may or may not still get its responses.
   await responses;
   const cut = await openSocket(node.port, true);
   const nothing = received(cut);
@@ -184,7 +184,7 @@ test('a flood of connections beyond max.connections waits for room, and those wi
     for (const socket of flood) {
       socket.once('data', () => {
         responded += 1;
-        // Who has been served makes room for the next one.
+        // Each served connection makes room for the next.
         if (waitsForAll) socket.destroy();
       });
       socket.write(hello);
@@ -203,7 +203,7 @@ test('a flood of connections beyond max.connections waits for room, and those wi
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('each kind of stray client leaves one line with its address and likely cause, however often it comes', async (t) => {
+test('each kind of stray client is logged once with its address and likely cause, however often it connects', async (t) => {
   const node = await startMillrace({ properties: { 'offsets.topic.replication.factor': '3' } }, t);
   const strays: [Buffer, RegExp][] = [
     [Buffer.from('GET / HTTP/1.1\r\n\r\n'), /an HTTP client/],
@@ -234,7 +234,7 @@ test('each kind of stray client leaves one line with its address and likely caus
   assert.ok(uncoordinated.length >= 1 && uncoordinated.length <= 3, `${uncoordinated.length} lines`);
 });
 
-test('a flood that would use up all open files leaves the log its own, and a line that says so', async (t) => {
+test('a connection flood leaves file descriptors for the logs, and is logged', async (t) => {
   const openFiles = 900;
   const max = Math.floor(((openFiles - 512) * 2) / 3);
   const node = await startMillrace({ openFiles }, t);
@@ -253,9 +253,9 @@ test('a flood that would use up all open files leaves the log its own, and a lin
     }),
   );
   const accepted = responded.filter(Boolean).length;
-  // The client's own counts, and perhaps still the one that made the topic.
+  // The test client's connection counts too, and perhaps still the one that created the topic.
   assert.ok(accepted === max - 1 || accepted === max - 2, `${accepted} of ${max} were accepted`);
-  // Files that nobody has opened yet.
+  // These produces need to open new files.
   for (const partition of [0, 1]) {
     const response = await produce(client, [{ topic: 'before', partition, records: batchOf([Buffer.from('x')]) }]);
     assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);

@@ -1,4 +1,4 @@
-/** Requests near the largest frame, and small ones that inflate: what a broker takes for them goes by the bytes it was sent. */
+/** A broker's memory use is proportional to the bytes received, for huge requests and for small ones that expand. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
@@ -17,7 +17,7 @@ import { sealed } from '../support/samples/hostile-batches.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 
 const mib = 1024 * 1024;
-/** `socket.request.max.bytes`, less what stands around the arrays. */
+/** `socket.request.max.bytes`, minus room for the fields around the arrays. */
 const largestBytes = 100 * mib - 1000;
 
 let node: Millrace;
@@ -34,18 +34,18 @@ async function checkServes(): Promise<void> {
   assert.equal(response.errorCode, errorCode.NONE);
 }
 
-/** By how many megabytes the broker's peak memory grows meanwhile. */
+/** The growth of the broker's peak memory during `run`. */
 async function growthMb(run: () => Promise<void>): Promise<number> {
   const before = residentMb(node.pid).peak;
   await run();
   return residentMb(node.pid).peak - before;
 }
 
-/** A well-formed batch of one record, whose value is so many zeros. */
+/** A valid batch with one record, whose value is `valueMb` MiB of zeros. */
 async function batchOfZeros(valueMb: number): Promise<Uint8Array> {
   const valueBytes = valueMb * mib;
   const head = new Writer();
-  // Attributes, timestamp and offset of the record, and no key; after the value no headers.
+  // The record's attributes, timestamp, offset and null key. No headers follow the value.
   const fields = Buffer.from([0, 0, 0, 1]);
   const value = new Writer();
   value.varint(valueBytes);
@@ -81,7 +81,7 @@ test('a small batch that inflates to more than a gigabyte is refused before it d
   assert.ok(grownMb < inflatedMb / 4, `${grownMb} MB for ${records.length} bytes`);
 });
 
-/** The body of a FindCoordinator request that claims so many keys; each byte after the claim is an empty key. */
+/** A FindCoordinator body that declares this many keys. Each following byte is an empty key. */
 function claiming(keys: number): Uint8Array {
   const head = new Writer();
   head.int8(0);
@@ -89,7 +89,7 @@ function claiming(keys: number): Uint8Array {
   return Buffer.concat([head.toBytes(), Buffer.alloc(largestBytes - head.sizeBytes, 1)]);
 }
 
-test('three requests at once that claim huge arrays take memory for their bytes, not for their claims', async () => {
+test('three concurrent requests that declare huge arrays use memory only for their actual bytes', async () => {
   const claims = [0x7fff_fffe, largestBytes - 100, 1_000_001];
   const bodies = claims.map(claiming);
   const grownMb = await growthMb(async () => {

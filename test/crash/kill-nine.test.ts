@@ -1,4 +1,4 @@
-/** kill -9 under load: what was acknowledged is there after the restart, in its place and once. */
+/** After kill -9 under load, every acknowledged record is at its offset exactly once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runKillRounds } from '../support/nodes/kill-rounds.ts';
@@ -7,7 +7,7 @@ import { byLength } from '../support/nodes/run-length.ts';
 const rounds = Number(process.env.MILLRACE_KILL_ROUNDS ?? byLength(6, 40));
 const seed = Number(process.env.MILLRACE_SEED ?? 9);
 
-test(`kill -9 under load, ${rounds} rounds: nothing acknowledged is missing, nothing is doubled`, async (t) => {
+test(`kill -9 under load, ${rounds} rounds: no acknowledged record is lost or duplicated`, async (t) => {
   t.diagnostic(`MILLRACE_SEED=${seed}`);
   const summary = await runKillRounds({ rounds, seed }, t);
   t.diagnostic(JSON.stringify(summary));

@@ -1,4 +1,4 @@
-/** Faults of brokers that were found elsewhere (CVEs, Kafka's own bug reports), asked of a running node. */
+/** Checks a running node for known bugs of other brokers, from CVEs and Kafka's bug reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -16,7 +16,7 @@ import { startMillrace } from '../support/nodes/millrace.ts';
 
 const brokerResource = 4;
 
-test('passwords are in no response, and in no line of the log at its most talkative (CVE-2026-33558)', async (t) => {
+test('passwords appear in no response and no log line, even at the most verbose level (CVE-2026-33558)', async (t) => {
   const [atStart, later] = ['hush-at-start', 'hush-later'];
   const key = 'ssl.keystore.password';
   const node = await startMillrace({ properties: { [key]: atStart }, env: { MILLRACE_LOG_LEVEL: 'trace' } }, t);
@@ -39,7 +39,7 @@ test('passwords are in no response, and in no line of the log at its most talkat
   assert.ok(!node.output().includes('hush'), node.output());
 });
 
-test('the id of a topic that was deleted names nothing, whatever has its name now', async (t) => {
+test("a deleted topic's ID stays unknown after its name is reused", async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'again', 2);
   const client = await TestConnection.connect(node.port);
@@ -52,7 +52,7 @@ test('the id of a topic that was deleted names nothing, whatever has its name no
   const topics = [{ name: 'again', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }];
   const deleted = await client.call<DeleteTopicsResponse>(20, 6, { topics, timeoutMs: 30_000 });
   assert.equal(deleted.responses[0]!.errorCode, 0);
-  // What waited for the old topic is told, and not of the new one's records.
+  // A delayed fetch of the old topic gets an error, and not the new topic's records.
   assert.notEqual(codeOf(await polled), 0);
   await createTopic(node.port, 'again', 2);
   const newId = await idOf(client, 'again');
@@ -69,7 +69,7 @@ test('the id of a topic that was deleted names nothing, whatever has its name no
   poller.close();
 });
 
-test('a client that says it is a replica moves no watermark and ends no wait (CVE-2018-1288)', async (t) => {
+test('a client posing as a replica cannot advance the high watermark or complete delayed requests (CVE-2018-1288)', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'mine', 1);
   const client = await TestConnection.connect(node.port);
@@ -92,7 +92,7 @@ test('a client that says it is a replica moves no watermark and ends no wait (CV
   client.close();
 });
 
-test('who asks for no bytes gets the first batch, also of records from before a start', async (t) => {
+test('a fetch of zero bytes gets the first batch, even for records from before a restart', async (t) => {
   const node = await startMillrace({}, t);
   await createTopic(node.port, 'old', 1);
   const before = await TestConnection.connect(node.port);
@@ -106,11 +106,11 @@ test('who asks for no bytes gets the first batch, also of records from before a 
   await node.restart();
   await readAll(node.port, 'old', 0);
   const client = await TestConnection.connect(node.port);
-  // So many writes in a row that the log directory is used without going through the pool.
+  // Enough consecutive writes for the log directory to bypass the thread pool.
   await produceTo(client, 200);
   const oneBatch = batchOf([Buffer.from('x')]).length;
   for (let offset = 0; offset < 4; offset++) {
-    // The next offset's place is known from this.
+    // This fetch caches the position of the next offset.
     await fetch(client, 'old', new Map([[0, offset]]), { partitionMaxBytes: oneBatch });
     const { responses } = await fetch(client, 'old', new Map([[0, offset + 1]]), { partitionMaxBytes: 0, maxBytes: 0 });
     const { errorCode: code, records } = responses[0]!.partitions[0]!;

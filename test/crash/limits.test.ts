@@ -11,7 +11,7 @@ const apiVersions = { key: 18, version: 3 } as const;
 const incrementalAlterConfigs = { key: 44, version: 1 } as const;
 const brokerResource = 4;
 
-test('connections beyond max.connections wait until there is room on any thread, and who gives up is let go', async (t) => {
+test('connections beyond max.connections wait for room on any thread, and are released if they disconnect', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '5' } });
   const before = resourcesInUse(await node.quietStats());
   const clients = await connected(node, 5);
@@ -70,14 +70,14 @@ test('max.connections and max.connections.per.ip, and their change without a res
   await until(() => node.node.counters().openConnections === 0);
 });
 
-test('brokers with a listener of their own are let in, however many connections clients have', async (t) => {
+test('the inter-broker listener accepts connections even when clients are at the limit', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '5' }, hasBrokerListener: true });
   const clients = await connected(node, 5);
   const late = await TestConnection.connect(node.port);
   await untilWaiting(node, 1);
   const broker = await TestConnection.connect(node.brokersPort);
   await broker.call(apiVersions.key, apiVersions.version, aboutUs);
-  // As in Apache Kafka a client goes for it.
+  // As in Apache Kafka, a client is disconnected to make room.
   await Promise.race(clients.map((client) => client.closed));
   for (const client of [...clients, late, broker]) client.close();
 });
@@ -89,7 +89,7 @@ test('connections that are made faster than max.connection.creation.rate wait fo
   const sinceMs = performance.now();
   const clients = await Promise.all(Array.from({ length: 6 }, () => connected(node, 1)));
   assert.ok(performance.now() - sinceMs >= 2500, 'the sixth has its turn after two seconds and a half');
-  // More than can have their turn in time; whether they wait or are closed, nothing of them stays.
+  // More connections than the rate admits in time. Whether they wait or are closed, they must leak nothing.
   const flood = await Promise.allSettled(Array.from({ length: 40 }, () => TestConnection.connect(node.port)));
   for (const one of flood) if (one.status === 'fulfilled') one.value.close();
   await alter(clients[0]![0]!, { 'max.connection.creation.rate': '2147483647' });
@@ -112,10 +112,10 @@ test('frames of a negative or huge size, or over socket.request.max.bytes, close
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('connections on which nothing moves are closed, and those that wait for a response are not', async (t) => {
+test('idle connections are closed, but not those that are waiting for a response', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'connections.max.idle.ms': '1000' } });
   await createTopic(node.port, 'quiet', 1);
-  // Whoever connects from here on has the request at hand.
+  // Warm up the Fetch path, so that later connections can send their request immediately.
   await readAll(node.port, 'quiet', 0);
   const polling = await TestConnection.connect(node.port);
   const polled = polling.call(1, versions.fetch, fetchMessage('quiet', new Map([[0, 0]]), { maxWaitMs: 4000 }));
@@ -156,7 +156,7 @@ test('with queued.max.requests in progress the others wait, and all complete', a
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('a long poll neither counts among the requests under way nor waits for them', async (t) => {
+test('a long poll neither counts towards queued requests nor waits for them', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'queued.max.requests': '2', 'num.io.threads': '1' } });
   await createTopic(node.port, 'polled', 1);
   const pollers = await Promise.all(Array.from({ length: 8 }, () => TestConnection.connect(node.port)));
@@ -169,7 +169,7 @@ test('a long poll neither counts among the requests under way nor waits for them
   for (const one of [client, ...pollers]) one.close();
 });
 
-test('a peer that never reads its responses is held, in bounded memory, and harms nobody', async (t) => {
+test('a peer that never reads its responses is paused with bounded memory, and affects no other client', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'unread', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -190,7 +190,7 @@ test('a peer that never reads its responses is held, in bounded memory, and harm
   await sleep(500);
   const held = await node.quietStats(2000);
   const bytes = held.reduce((sum, { arena }) => sum + arena.usedBytesByClass.reduce((a, b) => a + b, 0), 0);
-  // What may be unsent of a connection, and one response more, rounded up to chunks.
+  // The limit on a connection's unsent bytes plus one response, rounded up to chunks.
   assert.ok(bytes < 64 * 1024 * 1024, `${bytes} bytes are held`);
   await produce(writer, [{ topic: 'unread', partition: 0, records: batchOf([Buffer.from('on')]) }]);
   deaf.close();
@@ -199,7 +199,7 @@ test('a peer that never reads its responses is held, in bounded memory, and harm
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('requests that trickle in hold what came of them, and complete', async (t) => {
+test('slowly arriving requests hold memory only for the bytes received, and complete', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'slow', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -222,7 +222,7 @@ test('requests that trickle in hold what came of them, and complete', async (t) 
     await sleep(4);
     if (from !== 7000) continue;
     const used = (await node.stats()).reduce((sum, { arena }) => sum + arena.usedBytesByClass[0]!, 0);
-    // Two landing places, and for each connection the next size of chunk.
+    // Two landing buffers, plus the next larger chunk size for each connection.
     assert.ok(used <= 2 * 65_536 + 32 * 16_384, `${used} bytes are held for 32 × 7,000`);
   }
   for (const { responded } of wholes) await responded;
@@ -244,8 +244,8 @@ async function connected(node: EmbeddedNode, count: number): Promise<TestConnect
 }
 
 /**
- * Whether a new connection is closed in place of a response. One that was let in is over, on the node's side too, when
- * this ends: until the node has seen it go it counts, and the next connection would be one too many.
+ * Whether a new connection is closed instead of served. If it is served, this waits until the node has seen it close,
+ * because it would otherwise still count against the limit.
  */
 async function refused(node: EmbeddedNode): Promise<boolean> {
   const openBefore = node.node.counters().openConnections;

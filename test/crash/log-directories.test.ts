@@ -1,4 +1,4 @@
-/** Several log directories in a running node: logs are spread over them, and one that fails goes alone. */
+/** Logs are spread over a running node's log directories, which fail independently. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.
 
 function directoriesFor(t: TestContext, count: number): string[] {
   const home = tempDirFor(t, 'millrace-dirs-');
-  // The metadata log has one of its own: where that fails the node ends.
+  // The metadata log gets its own directory, because its failure stops the node.
   return ['metadata', ...Array.from({ length: count }, (_, n) => `data${n}`)].map((name) => join(home, name));
 }
 
@@ -43,7 +43,7 @@ async function produceToAll(client: NodeClient, topic: string, partitions: numbe
   return codes;
 }
 
-test('logs are spread over directories, fewest first, over topics and shards and after a restart', async (t) => {
+test('new logs go to the directory with the fewest, across topics, shards and restarts', async (t) => {
   const directories = directoriesFor(t, 3);
   const data = directories.slice(1);
   const node = await start(t, directories);
@@ -59,7 +59,7 @@ test('logs are spread over directories, fewest first, over topics and shards and
   await again.createTopic('b', 5);
   assert.deepEqual(await produceToAll(again, 'b', 5), new Array(5).fill(0));
   assert.deepEqual(counts(), [4, 4, 4]);
-  // Sizes are told of logs that nobody has opened since the start, too.
+  // Sizes are also reported for logs that have not been opened since startup.
   const described = (await again.logDirs()).flatMap(({ topics }) => topics.filter(({ name }) => name === 'a'));
   const sizes = described.flatMap(({ partitions }) => partitions.map(({ partitionSize }) => partitionSize));
   assert.equal(sizes.length, 7);
@@ -85,7 +85,7 @@ for (const [fault, configs] of [
     const { errorCode: refused } = await client.produce('t', inBroken[0]!);
     assert.equal(refused, errorCode.KAFKA_STORAGE_ERROR);
     setFault(broken!, fault, false);
-    // The other partition was never written to since, and fails with its directory all the same.
+    // The other partition has had no write since the fault, but fails with its directory.
     const after = await produceToAll(client, 't', 4);
     for (const partition of inBroken) assert.equal(after[partition], errorCode.KAFKA_STORAGE_ERROR);
     for (const partition of inSound) assert.equal(after[partition], 0);
@@ -98,7 +98,7 @@ for (const [fault, configs] of [
     const said = () => node.lines.filter((line) => line.includes('log directory is offline'));
     await eventually(() => said().length > 0, 'the line has come');
     assert.equal(said().length, 1);
-    // What is new goes to what is left.
+    // New logs go to the remaining directory.
     await client.createTopic('later', 2);
     assert.deepEqual(await produceToAll(client, 'later', 2), [0, 0]);
     assert.equal(authenticates(sound!, 'later').length, 2);
@@ -109,25 +109,25 @@ for (const [fault, configs] of [
     const again = await NodeClient.connect(node.port, t);
     for (const partition of inBroken) {
       const records = await again.read('t', partition);
-      // A refused batch whose sync failed may be there or not; acknowledged ones are.
+      // A rejected batch whose sync failed may or may not survive. Acknowledged batches must.
       assert.ok(records.length >= 1 && records.length <= (fault === 'sync' ? 2 : 1));
     }
     assert.deepEqual(await produceToAll(again, 't', 4), [0, 0, 0, 0]);
   });
 }
 
-test('a directory that is full rejects writes, nothing acknowledged is missing, and is back when there is room', async (t) => {
+test('a full directory rejects writes, loses no acknowledged record, and recovers when space is freed', async (t) => {
   const directories = directoriesFor(t, 2);
   const full = directories[1];
   mkdirSync(full!, { recursive: true });
   const mounted = await runCommand('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', full!]).catch(() => null);
-  // Who may not mount has a disk that refuses writes from some time on.
+  // Without permission to mount, the test injects write failures instead.
   const isMounted = mounted?.code === 0;
   if (!isMounted) t.diagnostic('no file system can be mounted here: the full disk is an injected one');
   try {
     await fillUp(t, directories, isMounted);
   } finally {
-    // The node may still be there, the directory is not to be.
+    // Unmount lazily, because the node may still be running.
     if (isMounted) await runCommand('umount', ['-l', full!]);
   }
 });
@@ -162,7 +162,7 @@ async function fillUp(t: TestContext, directories: readonly string[], isMounted:
   await node.stop();
 }
 
-test('a disk that is not mounted is no new directory; once its replacement is formatted, the node starts', async (t) => {
+test('an unmounted disk is not treated as a new directory, and the node starts once its replacement is formatted', async (t) => {
   const directories = directoriesFor(t, 2);
   const [, , away] = directories as [string, string, string];
   const node = await start(t, directories);
@@ -198,7 +198,7 @@ test('a disk that is not mounted is no new directory; once its replacement is fo
   assert.equal(typed.code, 0, typed.stderr);
   await node.restart();
   const replaced = await NodeClient.connect(node.port, t);
-  // The controller is told first where the new log lies.
+  // The controller must first learn the directory of the new log.
   await eventually(async () => (await replaced.produce('t', inAway!)).errorCode === 0, 'the new disk takes records');
   await node.stop();
 });

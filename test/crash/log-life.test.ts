@@ -1,4 +1,4 @@
-/** Retention, deletion of records and of topics, and configurations that change, in a running node. */
+/** Retention, record and topic deletion, and config changes on a running node. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 
 const large = { count: 1, valueBytes: 400_000 };
 
-/** Of partition 0, as the checkpoint file has it. */
+/** The checkpointed log start offset of partition 0. */
 function startOffset(node: Millrace, topic: string): number {
   let found = -1;
   const bytes = readFileSync(join(node.directory, checkpointFileNames.logStartOffset));
@@ -26,7 +26,7 @@ function names(node: Millrace, log = ''): string[] {
   return readdirSync(join(node.directory, log));
 }
 
-test('retention by size and by time acts when it is set, and after a restart', async (t) => {
+test('retention by size and by time applies as soon as it is set, and after a restart', async (t) => {
   const properties = { 'log.retention.check.interval.ms': '200' };
   const node = await startMillrace({ properties }, t);
   const client = await NodeClient.connect(node.port, t);
@@ -43,7 +43,7 @@ test('retention by size and by time acts when it is set, and after a restart', a
   await eventually(async () => (await client.offset('time', 0, -2)) === 8, 'segments over the age are gone');
   await eventually(() => names(node, 'time-0').filter((name) => name.endsWith('.log')).length === 1, 'and their files');
   assert.equal((await client.produce('time', 0)).baseOffset, 8n);
-  // A log that nobody asks for is looked at as well.
+  // Retention also applies to logs that no client has opened.
   assert.equal(await client.configure('asleep', { 'retention.ms': '1' }), 0);
   await node.stop();
   await node.restart();
@@ -61,7 +61,7 @@ test('a segment is rolled when segment.ms is over', async (t) => {
   assert.equal(names(node, 'rolling-0').filter((name) => name.endsWith('.log')).length, 3);
 });
 
-test('DeleteRecords moves the start, over a restart and over a kill once it is in its file', async (t) => {
+test('the log start offset from DeleteRecords survives a restart, and a kill once it is checkpointed', async (t) => {
   const properties = { 'log.flush.start.offset.checkpoint.interval.ms': '100' };
   const node = await startMillrace({ properties }, t);
   const client = await NodeClient.connect(node.port, t);
@@ -83,7 +83,7 @@ test('DeleteRecords moves the start, over a restart and over a kill once it is i
   assert.equal((await third.produce('cut', 0)).baseOffset, 50n);
 });
 
-test('a topic is deleted and made again at once, many times, and its files go later', async (t) => {
+test('a topic can be deleted and immediately recreated many times, and its files are removed later', async (t) => {
   const properties = { 'log.segment.delete.delay.ms': '2000', 'num.partitions': '2' };
   const node = await startMillrace({ properties }, t);
   const client = await NodeClient.connect(node.port, t);
@@ -130,7 +130,7 @@ test('a kill between deletion and renaming does not hand the old records to the 
   assert.equal(existsSync(join(node.directory, stray[0]!)), true);
 });
 
-test('configurations of a topic act without a restart', async (t) => {
+test('topic configs take effect without a restart', async (t) => {
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('tuned');
@@ -141,7 +141,7 @@ test('configurations of a topic act without a restart', async (t) => {
   assert.equal(await client.configure('tuned', { 'max.message.bytes': '5000' }), 0);
   assert.equal((await client.produce('tuned', 0, thousand)).errorCode, 0);
   assert.equal(await client.configure('tuned', { 'min.insync.replicas': '2' }), 0);
-  // One replica can't be asked for two in sync.
+  // The minimum ISR is capped at the replica count of one.
   assert.equal((await client.produce('tuned', 0, thousand)).errorCode, 0);
   assert.equal((await client.produce('tuned', 0, thousand, 1)).errorCode, 0);
   assert.equal(await client.configure('tuned', { 'min.insync.replicas': '1' }), 0);
@@ -153,13 +153,13 @@ test('configurations of a topic act without a restart', async (t) => {
   assert.ok(logAppendTimeMs >= before);
 });
 
-test('a topic that is made again does not begin where the deleted one of its name had begun', async (t) => {
+test('a recreated topic does not inherit the log start offset of the deleted one', async (t) => {
   const node = await startMillrace({}, t);
   const before = await NodeClient.connect(node.port, t);
   await before.createTopic('t');
   assert.equal((await before.produce('t', 0, { count: 10 })).errorCode, 0);
   assert.deepEqual(await before.deleteRecords('t', 0, 8), { code: 0, low: 8 });
-  // Now the checkpoint files say so.
+  // The restart writes the log start offset to the checkpoint files.
   await node.stop();
   await node.restart();
   const client = await NodeClient.connect(node.port, t);

@@ -14,7 +14,7 @@ const idleCount = Number(process.env.MILLRACE_IDLE_CONNECTIONS ?? 5000);
 const busyCount = Number(process.env.MILLRACE_BUSY_CONNECTIONS ?? 500);
 const seconds = 4;
 const partitions = 8;
-/** A socket, its handle and what the shard keeps of it. Of landing places and chunks an idle connection has none. */
+/** Covers the socket, its handle and the shard's state. An idle connection has no landing buffer or chunk. */
 const maxIdleKb = 32;
 
 test(`${idleCount} idle and ${busyCount} busy connections on one node, and nothing acknowledged is lost`, async (t) => {

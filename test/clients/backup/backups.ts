@@ -64,7 +64,7 @@ export class Backups {
     this.topics = topics;
   }
 
-  /** Also verifies it. */
+  /** Creates a backup and verifies it. */
   async create(options: Partial<CreateOptions> = {}): Promise<Manifest> {
     const { manifest } = await createBackup(this.client, this.place, {
       topics: this.topics,
@@ -82,7 +82,7 @@ export class Backups {
     return manifest;
   }
 
-  /** The backup stands still at its first segment until `meanwhile` is done. */
+  /** The backup pauses at its first segment until `meanwhile` is done. */
   async createWhile(meanwhile: () => Promise<unknown>): Promise<Manifest> {
     let happening: Promise<unknown> | undefined;
     this.bucket.fault = async (call, key) => {

@@ -1,4 +1,4 @@
-/** What a backup has, and what the next one copies. */
+/** The contents of full and incremental backups. */
 import assert from 'node:assert/strict';
 import { createHmac, hash, pbkdf2Sync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -102,7 +102,7 @@ test('a backup has topics, waiting records, groups, ACLs, users and quotas', asy
   assert.equal(users[0]!.serverKey, keyOf('Server Key').toString('base64'));
 });
 
-test('keys of users and the hold on commits need ClusterAction, and the documented ACLs are enough', async () => {
+test('user credentials and the commit hold need ClusterAction, and the documented ACLs are sufficient', async () => {
   const login = ownAuthentication('PLAIN', { username: 'alice', password: 'alice-secret' });
   await using alice = await connect({ bootstrap: node.bootstrap, authenticate: login });
   const plain = await alice.call(apiKey.DescribeUserScramCredentials, { users: null });
@@ -129,7 +129,7 @@ test('keys of users and the hold on commits need ClusterAction, and the document
   );
 });
 
-test('the next backup copies only what is new, and knows where groups were in between', async () => {
+test("an incremental backup copies only new records, and keeps the groups' offset history", async () => {
   await client.admin.createTopic({ name: 'growing', partitions: 1 });
   await fill(client, 'growing', 100);
   await commit('reader', 'growing', 10);
@@ -165,7 +165,7 @@ test('the next backup copies only what is new, and knows where groups were in be
   await assert.rejects(backups.create({ topics: ['growing', 'groing'] }), /has no topic groing/);
 });
 
-test('a topic of --topics that is gone does not stop the backups of the others', async () => {
+test('a missing topic in --topics does not stop the backup of the others', async () => {
   for (const name of ['stays', 'goes']) await client.admin.createTopic({ name, partitions: 1 });
   const backups = new Backups(client, ['stays', 'goes']);
   await backups.create();
@@ -177,7 +177,7 @@ test('a topic of --topics that is gone does not stop the backups of the others',
   );
 });
 
-test('many small segments become one', { skip: !isLongRun }, async () => {
+test('many small segments are merged', { skip: !isLongRun }, async () => {
   await client.admin.createTopic({ name: 'trickle', partitions: 1 });
   const backups = new Backups(client, ['trickle']);
   const counts: number[] = [];
@@ -188,7 +188,7 @@ test('many small segments become one', { skip: !isLongRun }, async () => {
   assert.deepEqual(counts.slice(-2), [32, 1]);
 });
 
-test('records that are deleted under a backup move its start', async () => {
+test('deleting records during a backup advances its start offset', async () => {
   await client.admin.createTopic({ name: 'expiring', partitions: 1 });
   await fill(client, 'expiring', 200);
   const backups = new Backups(client, ['expiring']);
@@ -199,7 +199,7 @@ test('records that are deleted under a backup move its start', async () => {
   assert.deepEqual([entry.startOffset, entry.endOffset, committed.length], [150, 200, 50]);
 });
 
-test('a topic that is deleted and made again under a backup is left out, and the next one has the new topic', async () => {
+test('a topic recreated during a backup is left out, and the next backup has the new topic', async () => {
   for (const name of ['twice', 'twice-not']) await client.admin.createTopic({ name, partitions: 1 });
   await fill(client, 'twice', 200);
   const backups = new Backups(client, ['twice*']);
@@ -228,7 +228,7 @@ async function rewrite(label: string): Promise<void> {
   });
 }
 
-test('compaction under a backup loses no key, and backups of a compacted topic do not grow for ever', async () => {
+test('compaction during a backup loses no key, and backups of a compacted topic stay bounded', async () => {
   const configs = { 'cleanup.policy': 'compact', 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0' };
   await client.admin.createTopic({ name: 'table', partitions: 1, configs });
   await fill(client, 'table', 200, 'old');
@@ -246,7 +246,7 @@ test('compaction under a backup loses no key, and backups of a compacted topic d
 
 for (const isBriefly of [false, true]) {
   const when = isBriefly ? 'while delete.retention.ms was lowered' : 'between two backups';
-  test(`a key whose tombstone came and went ${when} does not stay in the next backup`, async () => {
+  test(`a key whose tombstone was written and removed ${when} is absent from the next backup`, async () => {
     const name = `forgetful-${isBriefly}`;
     const configs = { 'cleanup.policy': 'compact', 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0' };
     const resource = { type: resourceType.topic, name };

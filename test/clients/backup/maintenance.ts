@@ -1,4 +1,4 @@
-/** Damage, interruptions, prune, and the commands as they are typed. */
+/** Corruption, interruptions, pruning, and the backup command line. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -40,7 +40,7 @@ test('verify finds a changed, shortened or missing object of every kind', async 
   const { contents } = backups.bucket;
   assert.equal(contents.size, 1 + 3 + 2 * 3);
   for (const [key, { bytes, modifiedMs }] of [...contents]) {
-    // The leader epoch of a batch is outside its own checksum. A segment's manifest begins with what is read of it.
+    // A batch's checksum does not cover its leader epoch. Only the start of a segment's manifest is read.
     const places = key.endsWith('manifest') ? [0, Buffer.from(bytes).indexOf('"size":') + 7] : [15, bytes.length >> 1];
     const damages = [...places.map((at) => bytes.with(at, bytes[at]! ^ 1)), bytes.subarray(0, -9), null];
     for (const [index, damaged] of damages.entries()) {
@@ -53,7 +53,7 @@ test('verify finds a changed, shortened or missing object of every kind', async 
   }
 });
 
-test('a backup does not build on what is lost, and prune stops at a damaged list', async () => {
+test('a backup does not reuse lost objects, and prune stops at a corrupt list', async () => {
   const backups = new Backups(client, ['kept']);
   const { contents } = backups.bucket;
   const { addedBytes } = await backups.create();
@@ -69,11 +69,11 @@ test('a backup does not build on what is lost, and prune stops at a damaged list
   assert.deepEqual((await prune(backups.place, { ...noRules, remove: [second.id] })).removed, [second.id]);
 });
 
-test('a bucket that fails at any write leaves no backup, and nothing that prune does not clear', async () => {
+test('a failure at any bucket write leaves no backup, and prune removes the leftovers', async () => {
   for (let failing = 1; ; failing++) {
     const backups = new Backups(client, ['kept']);
     let putCount = 0;
-    // A backup goes on without its checkpoint.
+    // A backup tolerates a failed checkpoint write.
     backups.bucket.fault = (call, key) =>
       call === 'put' && !key.startsWith(folders.checkpoints) && ++putCount === failing ? 'full' : null;
     const error = await backups.create().then(
@@ -87,7 +87,7 @@ test('a bucket that fails at any write leaves no backup, and nothing that prune 
   }
 });
 
-test('two backups and a prune at the same place do no harm', async () => {
+test('two backups and a prune can safely share a location', async () => {
   const backups = new Backups(client, ['kept']);
   let pruning: ReturnType<typeof prune> | undefined;
   let inner: Promise<unknown> | undefined;
@@ -120,7 +120,7 @@ test('after kill -9 there is no backup, and prune clears what it left', async (t
   assert.deepEqual(filesIn(place), ['parts/notes.txt']);
 });
 
-test('prune refuses a mistyped place, and does not create it', async (t) => {
+test('prune rejects a mistyped location without creating it', async (t) => {
   const place = join(tempDirFor(t), 'mistyped');
   assert.match(await millrace(`backup prune --from ${place} --keep-last 1`, 1), /has no backup/);
   assert.ok(!existsSync(place));
@@ -174,7 +174,7 @@ test('bad options are refused with their cause', async () => {
   for (const [line, cause] of Object.entries(errors)) assert.match(await millrace(`backup create ${line}`, 1), cause);
 });
 
-test('--every goes on after failures, serves metrics, and ends at SIGTERM', async (t) => {
+test('--every continues after failures, serves metrics, and exits on SIGTERM', async (t) => {
   const [place, [port]] = [tempDirFor(t), await freePorts(1)];
   const child = begin(t, `backup create --to ${place} --topics soon --every 1s --metrics 127.0.0.1:${port}`);
   const isAbove0 = async (name: string) =>
@@ -208,7 +208,7 @@ test('--every prints a failure of several lines as several lines', async (t) => 
   assert.match(printed, /The backup failed: .*\n`millrace doctor/);
 });
 
-test('prune warns, and ends well, if it may not list unfinished uploads', async (t) => {
+test('prune warns but succeeds if it may not list unfinished uploads', async (t) => {
   const backups = new Backups(client, ['kept']);
   await backups.create();
   t.mock.method(backups.bucket, 'unfinishedUploads', () => {

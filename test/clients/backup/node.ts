@@ -34,7 +34,7 @@ after(() => client.close());
 export const loginFile = join(tempDirFor({ after }), 'client.properties');
 writeFileSync(loginFile, propertiesText(saslClient('PLAIN')));
 
-/** What `millrace LINE` prints, if it ends with this status. */
+/** Runs `millrace LINE`, asserts its exit status, and returns its output. */
 export function millrace(line: string, status = 0): Promise<string> {
   return new MillraceHere(node.bootstrap).run(`${line} --command-config ${loginFile}`, status);
 }

@@ -1,4 +1,4 @@
-/** A backup goes on where an interrupted one stopped. */
+/** A backup resumes where an interrupted one stopped. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { Backups, fill } from './backups.ts';
 import { client, loginFile, millrace, node } from './node.ts';
 
-/** The bucket takes so many segments, and then no more. Returns whether the backup failed. */
+/** Makes the bucket fail after `segmentCount` segments. Returns whether the backup failed. */
 async function interrupt(backups: Backups, segmentCount: number, isFull = false): Promise<boolean> {
   let left = segmentCount;
   backups.bucket.fault = (call, key) => (call === 'put' && key.endsWith('.log') && left-- <= 0 ? 'full' : null);

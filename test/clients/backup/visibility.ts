@@ -22,11 +22,11 @@ function acl(resource: keyof typeof aclResource, name: string, permission: 'allo
   };
 }
 
-test('a backup says what its user may not see', async () => {
+test('a backup reports what its user is not authorized to see', async () => {
   for (const name of ['seen.public', 'seen.private']) await client.admin.createTopic({ name, partitions: 1 });
   // Without `__transaction_state`, there are no transactions to miss.
   await client.call(apiKey.DescribeTransactions, { transactionalIds: ['a'] }, { coordinatorOf: { transaction: 'a' } });
-  // Earlier scenarios gave her some.
+  // Earlier scenarios gave Alice some ACLs.
   await deleteAcls(client, (await describeAcls(client))!);
   const authenticate = ownAuthentication('PLAIN', { username: 'alice', password: 'alice-secret' });
   const warningsWith = async (acls: AclContent[], topics: string[] | null): Promise<string> => {

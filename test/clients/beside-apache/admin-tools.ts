@@ -1,4 +1,4 @@
-/** Apache Kafka's administration tools say the same of a node of ours as of a node of Apache's. */
+/** Apache Kafka's admin tools print the same for Millrace as for Apache Kafka. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { nodes } from './pair.ts';
 
 const home = makeTempDir();
 
-test('TopicCommand creates topics, and is refused what it should be', async (t) => {
+test('TopicCommand creates valid topics, and gets errors for invalid ones', async (t) => {
   if (!requireApacheKafka(t)) return;
   const create = (...args: string[]) => nodes.same(tool.topics, ['--create', ...args]);
   assert.match(await create('--topic', 'x', '--partitions', '3', '--config', 'retention.ms=100000'), /Created topic x/);
@@ -75,7 +75,7 @@ test('ConsoleProducer and ConsoleConsumer move records with keys and headers', a
   assert.match(all, /Offset:9\tNO_HEADERS\tk\tzstd\n/);
   assert.match(all, /Processed a total of 10 messages/);
   assert.match(await consume('--offset', '2', '--max-messages', '2'), /^0\nf\nb\n/);
-  // What a compacted topic refuses.
+  // A compacted topic rejects a record without a key.
   await produce('no key\n');
 });
 
@@ -151,10 +151,10 @@ test('DeleteRecordsCommand moves the start of a log', async (t) => {
   assert.match(await remove(-1), /low_watermark: 4/);
 });
 
-test('LogDirsCommand tells sizes', async (t) => {
+test('LogDirsCommand reports sizes', async (t) => {
   if (!requireApacheKafka(t)) return;
   assert.match(await nodes.same(tool.logDirs, ['--describe', '--topic-list', 'x']), /"partition":"x-4","size":0/);
-  // How records fall into batches is a matter of time.
+  // Batching, and therefore the size, depends on timing.
   const sizes: Substitution = [/"size":[1-9]\d*/g, '"size":SIZE'];
   assert.match(await nodes.same(tool.logDirs, ['--describe'], { also: [sizes] }), /"partition":"one-0","size":SIZE/);
 });
@@ -166,7 +166,7 @@ test('TransactionsCommand describes producers', async (t) => {
   assert.match(await nodes.same(tool.transactions, args, { also: [ids] }), /PRODUCER\t0 /);
 });
 
-test('ClusterTool tells the cluster and its nodes', async (t) => {
+test('ClusterTool reports the cluster and its nodes', async (t) => {
   if (!requireApacheKafka(t)) return;
   const tell = (command: string) =>
     Promise.all(

@@ -1,4 +1,4 @@
-/** What a node names in ApiVersions is what it serves, in the version ranges of Apache Kafka. */
+/** A node advertises exactly the APIs that it serves, with Apache Kafka's version ranges. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
@@ -10,14 +10,14 @@ import { requestFrame, TestConnection } from '../../support/clients/test-connect
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { nodes } from './pair.ts';
 
-/** What a broker of Apache Kafka without a receiver of telemetry names, with the lowest and the highest version. */
+/** The APIs and version ranges that Apache Kafka advertises without a telemetry receiver. */
 const served: Readonly<Record<string, readonly [number, number]>> = Object.fromEntries(
   apiTable
     .filter(({ advertised, withTelemetryReceiver }) => advertised && !withTelemetryReceiver)
     .map(({ name, minVersion, maxVersion }) => [name, [minVersion, maxVersion]]),
 );
 
-test('ApiVersions names every API that Apache Kafka names', async (t) => {
+test('ApiVersions lists every API that Apache Kafka lists', async (t) => {
   const node = nodes?.ours ?? (await startMillrace({}, t));
   const client = await TestConnection.connect(node.port);
   t.after(() => client.close());
@@ -30,7 +30,7 @@ test('ApiVersions names every API that Apache Kafka names', async (t) => {
   }
 });
 
-test('a version of ApiVersions that is too new receives a response, other strange requests end the connection', async (t) => {
+test('an ApiVersions request that is too new gets a response, and other unsupported requests close the connection', async (t) => {
   const node = nodes?.ours ?? (await startMillrace({}, t));
   const connect = async (): Promise<TestConnection> => {
     const client = await TestConnection.connect(node.port);
@@ -58,7 +58,7 @@ test('a version of ApiVersions that is too new receives a response, other strang
   assert.equal(again.errorCode, 0);
 });
 
-test('BrokerApiVersionsCommand shows the ranges that it shows of Apache Kafka', async (t) => {
+test('BrokerApiVersionsCommand shows the same ranges as for Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const show = async (bootstrap: string): Promise<Map<string, string>> => {
     const text = await nodes.tools.output(tool.brokerApiVersions, ['--bootstrap-server', bootstrap]);
@@ -73,7 +73,7 @@ test('BrokerApiVersionsCommand shows the ranges that it shows of Apache Kafka', 
   assert.deepEqual(await addressed(t, nodes.ours.port), await addressed(t, nodes.theirs.port));
 });
 
-/** What a node returns to clients that name the node they mean, and its feature levels. */
+/** A node's responses to clients that specify their intended node, and its feature levels. */
 async function addressed(t: TestContext, port: number): Promise<object[]> {
   const client = await TestConnection.connect(port);
   t.after(() => client.close());

@@ -1,4 +1,4 @@
-/** BROKER_LOGGER resources, on the brokers' and the controllers' listeners: the responses are to be the same. */
+/** Compares the responses for BROKER_LOGGER resources on broker and controller listeners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';

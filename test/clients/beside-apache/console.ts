@@ -1,4 +1,4 @@
-/** The console on Apache Kafka: what both brokers have works, and a page says so where it needs Millrace. */
+/** The console on Apache Kafka. Shared features work, and pages that need Millrace say so. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';

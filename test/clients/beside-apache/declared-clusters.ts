@@ -1,4 +1,4 @@
-/** `millrace apply` finds the same differences on Apache Kafka's broker as on ours, and leaves the same behind. */
+/** `millrace apply` finds the same differences and has the same result on Apache Kafka and Millrace. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

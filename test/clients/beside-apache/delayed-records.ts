@@ -8,7 +8,7 @@ import { tool } from '../../support/apache/apache-tools.ts';
 import { until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
-test("Java's consumer passes waiting records, and gets each when it is due", async (t) => {
+test("Java's consumer skips delayed records, and gets each when it is due", async (t) => {
   if (!requireApacheKafka(t)) return;
   const { ours, tools } = nodes;
   await using client = await connect({ bootstrap: ours.bootstrap });

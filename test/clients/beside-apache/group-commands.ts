@@ -15,7 +15,7 @@ const home = makeTempDir('millrace-group-commands-');
 
 const replace: NonNullable<Comparison['replace']> = [
   [/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UUID'],
-  // Texts of error codes are each side's own.
+  // The default error messages differ between the two.
   [/(errors\.\w+): .*/g, '$1'],
   [/(command failed due to )(This server|This broker) .*/g, '$1…'],
   [/^Error: (The group id does not exist|There is no such group)\.$/gm, 'Error: …'],
@@ -53,7 +53,7 @@ async function fill(client: Client): Promise<undefined> {
       await producer.send({ topic, partition: index % 2, value: `${index}`, timestampMs: 1_700_000_000_000 + index });
     }
   }
-  // A reader may take more of one partition than the next one does: where each group stands is said afterwards.
+  // How much a reader takes from each partition varies, so the offsets are set explicitly afterwards.
   const offsets = [3, 2].map((offset, partition) => ({ topic: 'orders', partition, offset }));
   for (const name of ['readers-apache', 'readers-native', 'short']) {
     const reader = client.reader({ topics: ['orders'], group: name, from: 'earliest' });

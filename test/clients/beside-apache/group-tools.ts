@@ -1,4 +1,4 @@
-/** Apache Kafka's consumers and group tools: the same against a node of ours as against one of Apache's. */
+/** Apache Kafka's consumers and group tools behave the same against Millrace and Apache Kafka. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
@@ -8,13 +8,13 @@ import { readAll } from '../../support/clients/calls.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { nodes } from './pair.ts';
 
-/** Ids of members are of chance. */
+/** Member IDs are random. */
 const also: Substitution[] = [[/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UUID']];
 
 const lines = (count: number, prefix: string): string =>
   Array.from({ length: count }, (_, n) => `${prefix}${n}\n`).join('');
 
-test('ConsoleConsumer reads a topic in a group, and goes on where it stopped', async (t) => {
+test('ConsoleConsumer reads a topic in a group, and resumes where it stopped', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const topic of ['x', 'y']) {
     await nodes.same(tool.topics, ['--create', '--topic', topic, '--partitions', '1']);
@@ -65,7 +65,7 @@ test('ConsumerGroupCommand resets and deletes offsets, and deletes groups', asyn
   await run('--list');
 });
 
-test('deleting a topic deletes the offsets that groups had of it', async (t) => {
+test('deleting a topic deletes its committed offsets', async (t) => {
   if (!requireApacheKafka(t)) return;
   await nodes.same(tool.consumerGroups, [
     '--reset-offsets',
@@ -82,7 +82,7 @@ test('deleting a topic deletes the offsets that groups had of it', async (t) => 
   assert.doesNotMatch(text, /g +y /);
 });
 
-test('ConsumerPerformance reads all in a group', async (t) => {
+test('ConsumerPerformance reads all records in a group', async (t) => {
   if (!requireApacheKafka(t)) return;
   const { tools, ours } = nodes;
   await tools.output(tool.topics, [
@@ -104,7 +104,7 @@ test('ConsumerPerformance reads all in a group', async (t) => {
   assert.match(text, /, 20000, /);
 });
 
-test('VerifiableProducer has every record acknowledged by a plain single node, and each is there once', async (t) => {
+test('a default single node acknowledges every VerifiableProducer record, and stores each once', async (t) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({}, t);
   const tools = new ApacheTools();
@@ -145,7 +145,7 @@ test('VerifiableConsumers in one group share the partitions, commit, and read ev
   const both = Promise.all(consumers).finally(() => {
     areDone = true;
   });
-  // Each stops after so many, so there have to be records until both have had theirs.
+  // Each consumer stops after a fixed count, so keep producing until both have reached it.
   while (!areDone) {
     await tools.output(tool.consoleProducer, ['--bootstrap-server', ours.bootstrap, '--topic', topic], {
       input: lines(400, 'm'),

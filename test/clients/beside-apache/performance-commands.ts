@@ -1,4 +1,4 @@
-/** Performance tests and verifiable clients: ours print the lines that Apache Kafka's print, but for the figures. */
+/** Our performance tests and verifiable clients print the same lines as Apache Kafka's, apart from the figures. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { compareCommands } from '../../support/apache/same-command.ts';
@@ -20,7 +20,7 @@ const lines = [
   'kafka-verifiable-consumer --topic sure@ --group-id sure@ --max-messages 6 --verbose',
 ];
 
-test('figures stand where those of Apache Kafka stand', async (t) => {
+test('figures are laid out as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await compareCommands(nodes.tools, lines, {
@@ -29,7 +29,7 @@ test('figures stand where those of Apache Kafka stand', async (t) => {
         [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}/g, 'TIME'],
         [/"timestamp":\d+/g, '"timestamp":TIME'],
         [/("avg_throughput":)[\d.E-]+/g, '$1N'],
-        // The number of digits after the point counts, except where Java writes all that it has.
+        // The number of decimal places must match, except where Java prints full precision.
         [/^0\t[\d.E-]+$/gm, '0\tN'],
         [/\d+\.\d+(?= (records\/sec|MB\/sec|ms))/g, (found) => found.replace(/^\d+/, '').replace(/\d/g, 'N')],
         [/\d+ ms (?=\d+(\.9)?th)/g, 'N ms '],

@@ -11,7 +11,7 @@ async function compareOnBoth(lines: readonly Line[]): Promise<void> {
   }
 }
 
-/** Mistakes that are found before a broker is asked. */
+/** Compares errors that are detected before contacting a broker. */
 function compareOffline(lines: readonly Line[]): Promise<void> {
   return compareCommands(nodes.tools, lines, { more: ['--bootstrap-server', nodes.ours.bootstrap], replace });
 }
@@ -121,7 +121,7 @@ const errors: readonly Line[] = [
   'kafka-console-consumer --topic t@ --property a=b --formatter-property a=b',
 ];
 
-test('console commands do what those of Apache Kafka do', async (t) => {
+test("the console commands behave like Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([...producers, ...consumers, ...integers]);
   await compareOffline(errors);

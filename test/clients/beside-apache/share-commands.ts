@@ -40,7 +40,7 @@ const reset = (words: string): string => groups(`--reset-offsets --group workers
 const consume = (words: string): string =>
   `kafka-console-share-consumer --topic jobs@ --group workers@ --timeout-ms 120000 ${words}`;
 
-test('wrong command lines for share groups are refused in the same words', async (t) => {
+test('invalid share group command lines are rejected with the same messages', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compare(nodes.theirs.bootstrap, [
     ...['--list --describe --all-groups', '--list --members --verbose', '--list --state busy', '--list --group a'].map(
@@ -58,7 +58,7 @@ test('wrong command lines for share groups are refused in the same words', async
   ]);
 });
 
-test('a share group is made, read, described, reset and deleted', async (t) => {
+test('a share group is created, consumed, described, reset and deleted', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap });

@@ -32,7 +32,7 @@ async function fill(client: Client, name: string, partitions: number, count: num
 const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read({ maxWaitMs: waitTimeoutMs });
 const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each.offset}x${each.deliveryCount}`);
 
-/** Apache Kafka stores a start offset with the next change, so only the lag tells at once. */
+/** Waits on the lag, because Apache Kafka persists a start offset only with the next change. */
 function lagIs(client: Client, group: string, lag: number): Promise<void> {
   return until(async () => {
     const offsets = await shareGroupOffsets(client, group);
@@ -68,7 +68,7 @@ test('a share consumer accepts, releases, rejects and renews, and gives the rest
     while (rest.length < 2) rest.push(...(await read(second)));
     assert.deepEqual(rest.map(({ offset }) => offset).sort(), [4, 5]);
     for (const record of rest) record.accept();
-    // Nothing follows them: they leave by themselves.
+    // No request follows, so the acknowledgements must be sent on their own.
     await lagIs(client, 'words', 0);
   }
 });
@@ -98,7 +98,7 @@ test('share consumers get each record of several partitions once between them', 
   }
 });
 
-test('millrace group shows share groups and streams groups; Apache Kafka tells of no locks', async (t) => {
+test('millrace group shows share and streams groups, without locks on Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     const ifOurs = (count: number): number | null => (bootstrap === nodes.ours.bootstrap ? count : null);
@@ -126,7 +126,7 @@ test('millrace group shows share groups and streams groups; Apache Kafka tells o
     await consumer.close();
     await group('reset shown --topic shown --to 7');
     await lagIs(client, 'shown', 2);
-    // A leader tells of its former state for up to a second after the last member has left.
+    // A leader may report stale state for up to a second after the last member has left.
     await until(async () => (await group('describe shown'))[0]!.waiting === ifOurs(2));
 
     await joinAsStreams(client, 'shown-streams', 'shown');

@@ -155,7 +155,7 @@ test(`random requests to the share coordinator, MILLRACE_SEED=${firstSeed}`, asy
           topics: [{ topicId: random.oneIn(30) ? unknownTopicId : topicId, partitions }],
         });
       }
-      // One request with so many writes that a snapshot lies among them.
+      // One request with enough writes to trigger a snapshot partway through.
       const named = { partition: 0, stateEpoch: 99, leaderEpoch: 99 };
       await witness.ask('InitializeShareGroupState', { groupId, topics: [{ topicId, partitions: [named] }] });
       const partitions = Array.from({ length: 510 }, (_, at) => ({ ...named, ...randomWrite(random, at) }));

@@ -1,4 +1,4 @@
-/** ShareFetch and ShareAcknowledge, sent to both brokers: the responses are to be the same. */
+/** Compares both brokers' responses to ShareFetch and ShareAcknowledge. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,7 +26,7 @@ interface Side {
   readonly members: readonly ShareMember[];
 }
 
-/** A topic and a group of one name, with members that have their sessions. Ours comes first. */
+/** Creates a topic, a group of the same name, and members with open sessions on each broker, Millrace first. */
 function prepare(t: TestContext, name: string, configs: Record<string, string> = {}): Promise<Side[]> {
   const sides = [nodes.ours, nodes.theirs].map(async ({ port, bootstrap }) => {
     await using client = await connect({ bootstrap });
@@ -70,7 +70,7 @@ function summary({ errorCode, acquisitionLockTimeoutMs, responses }: ShareFetchR
   return [errorName(errorCode), acquisitionLockTimeoutMs, told.sort()];
 }
 
-test('share requests that are wrong are refused as by Apache Kafka', async (t) => {
+test('invalid share requests are rejected as by Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const sides = await prepare(t, 'wrong');
   const unknown = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAw', partitions: [{ partitionIndex: 0 }] }];
@@ -90,7 +90,7 @@ test('share requests that are wrong are refused as by Apache Kafka', async (t) =
     const all = { shareSessionEpoch: 1, ...fields };
     await same(sides, async ({ members }) => summary(await members[1]!.fetch(all)), JSON.stringify(fields));
     const codes = async ({ members }: Side) => {
-      // Only the shard of its connection knows a session, so the stranger keeps to one connection.
+      // A session is known only to its connection's shard, so the unknown member always uses the same connection.
       const { errorCode, responses } = await members['memberId' in fields ? 1 : 2]!.acknowledge({}, all);
       return [errorCode, responses.map(({ partitions }) => partitions[0]!.errorCode)];
     };

@@ -22,7 +22,7 @@ function compare(bootstrap: string, lines: readonly string[]): Promise<void> {
     more: ['--bootstrap-server', bootstrap],
     replace: [
       [/(?<=Valid states are: ).*/g, (found) => found.split(', ').sort().join(', ')],
-      // Texts of error codes are each side's own.
+      // The default error messages differ between the two.
       [/(errors\.\w+): .*/g, '$1'],
       [/^Error: (The group id does not exist|There is no such group)\.$/gm, 'Error: …'],
       [/java\.util\.concurrent\.ExecutionException: /g, ''],
@@ -67,7 +67,7 @@ async function application(client: Client, groupId: string): Promise<StreamsThre
   return thread;
 }
 
-test('wrong command lines for streams groups are refused in the same words', async (t) => {
+test('invalid streams group command lines are rejected with the same messages', async (t) => {
   if (!requireApacheKafka(t)) return;
   const reset = [
     '',

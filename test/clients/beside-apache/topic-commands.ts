@@ -22,7 +22,7 @@ async function compareOnBoth(lines: readonly Line[], comparison: Comparison = {}
 
 let marks = 0;
 
-/** A broker hears of changes in their order: one that knows the newest topic knows all that was done before. */
+/** Brokers apply metadata in order, so a broker that knows a new marker topic has all earlier changes. */
 async function informed(bootstrap: string): Promise<void> {
   await using client = await connect({ bootstrap });
   const name = `mark-${marks++}`;
@@ -30,7 +30,7 @@ async function informed(bootstrap: string): Promise<void> {
   await until(async () => (await client.admin.topics()).includes(name));
 }
 
-/** Mistakes that are found before a broker is asked. */
+/** Compares errors that are detected before contacting a broker. */
 function compareOffline(lines: readonly Line[]): Promise<void> {
   return compareCommands(nodes.tools, lines, { more: ['--bootstrap-server', nodes.ours.bootstrap] });
 }
@@ -41,7 +41,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-/** Makes a topic with two records, one and none in its partitions. */
+/** Creates a topic whose partitions have two, one and zero records. */
 async function makeRecords(topic: string): Promise<void> {
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });
@@ -211,7 +211,7 @@ test('kafka-configs of users, clients and addresses', async (t) => {
   ]);
 });
 
-test('kafka-configs refuses what makes no sense', async (t) => {
+test('kafka-configs rejects invalid arguments', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOffline([
     'kafka-configs',

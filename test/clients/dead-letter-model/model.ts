@@ -4,11 +4,11 @@
 export const kinds = ['copies', 'bare', 'retry'] as const;
 export type Kind = (typeof kinds)[number];
 
-/** One record in one log. A replayed record is another one with the same value. */
+/** One record in one log. A replay creates a new record with the same value. */
 export interface Failure {
   readonly kind: Kind;
   readonly value: string;
-  /** Where it failed. A recreated topic uses the same places again. */
+  /** The position at which the record failed. A recreated topic reuses positions. */
   readonly place: string;
   isStored: boolean;
   /** A producer wrote its letter, which names a topic that does not feed the dead-letter topic. */
@@ -33,7 +33,7 @@ export interface Selection {
 export const placeOf = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>): string =>
   `${partition}:${offset}`;
 
-/** Null: their source has lost the record, and the letters look alike, with equal copies. */
+/** Returns null if it cannot be decided: the source has lost the record, and the letters and their copies are equal. */
 function isSameRecord(a: Letter, b: Letter): boolean | null {
   if (a === b) return true;
   const [first, second] = (a.writtenAt < b.writtenAt ? [a, b] : [b, a]).map(({ failure }) => failure);

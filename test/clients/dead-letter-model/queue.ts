@@ -23,7 +23,7 @@ const nameKey = 'errors.deadletterqueue.topic.name';
 
 export class TrialQueue {
   readonly kind: Kind;
-  /** Of the topic and of its group. */
+  /** The name of both the topic and its group. */
   readonly name: string;
   exists = false;
   private readonly client: Client;

@@ -76,7 +76,7 @@ export class LetterTrial {
   private async written(failure: Failure, partition: number): Promise<void> {
     const offset = this.ends[partition]++;
     const { timestampMs } = await eventually(() => this.letterAt(partition, offset));
-    // Whatever follows is later, also by a clock that counts milliseconds.
+    // Ensures that later events have a later millisecond timestamp.
     await until(() => Date.now() > timestampMs + 1);
     const isAt = (other: Failure) => other !== failure && other.kind === failure.kind && other.place === failure.place;
     if (this.model.letters.some((letter) => isAt(letter.failure))) this.count('letters at a reused offset');
@@ -106,7 +106,7 @@ export class LetterTrial {
     await queue.expire();
   }
 
-  /** As a new leader does, which still has the record and does not know that its letter was written. */
+  /** Writes a duplicate letter, like a new leader that does not know that the letter was already written. */
   private async duplicate(): Promise<void> {
     const candidates = this.model.letters.filter(({ failure }) => failure.isStored);
     if (candidates.length === 0) return;

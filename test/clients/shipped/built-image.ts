@@ -23,7 +23,7 @@ export interface BuiltImage {
 
 export const requireImage = (t: Skippable): boolean => requireSandbox(t, 'buildah', 'busybox', 'dpkg-query');
 
-/** Makes an image of a root, and returns its name. */
+/** Imports a root file system as an image, and returns its name. */
 export function importRoot(storage: string, root: string, name: string, variables: readonly string[] = []): string {
   const container = buildah(storage, 'from', 'scratch');
   buildah(storage, 'copy', '--quiet', container, root, '/');
@@ -41,7 +41,7 @@ export function buildAndUnpack(options: ImageOptions): BuiltImage {
 
 let image: BuiltImage | undefined;
 
-/** Made once in a process, of the shared installation. */
+/** Built once per process from the shared installation. */
 export function sharedImage(): BuiltImage {
   if (image !== undefined) return image;
   const storage = makeTempDir('millrace-images-');
@@ -58,7 +58,7 @@ export function makeVolume(uid: number, gid: number): string {
   return folder;
 }
 
-/** New volumes for the paths that the image names, with the owners that they have there. */
+/** Creates the volumes that the image declares, with the same owners as in the image. */
 export function volumesOf({ root, config }: BuiltImage): Record<string, string> {
   const volumeFor = (path: string) => makeVolume(statSync(join(root, path)).uid, statSync(join(root, path)).gid);
   return Object.fromEntries(Object.keys(config.Volumes).map((path) => [path, volumeFor(path)]));
@@ -82,7 +82,7 @@ export function runImage(
   });
 }
 
-/** What an engine gives to each container. */
+/** The /etc/hosts that a container engine would provide. */
 export function hostsFileText(entries: readonly string[] = []): string {
   return ['127.0.0.1 localhost', ...entries, ''].join('\n');
 }

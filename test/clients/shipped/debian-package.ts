@@ -1,4 +1,4 @@
-/** The Debian package in a root of its own. No systemd runs there: the test starts the node as the unit says. */
+/** The Debian package in a separate root. There is no systemd, so the test starts the node as the unit specifies. */
 import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,7 +66,7 @@ async function startService(t: TestContext, root: string, socket: string): Promi
   return node;
 }
 
-/** Lets the package's scripts find a systemd that runs the service; returns what they have asked of it since the last call. */
+/** Fakes a systemd that is running the service. Returns a function that lists the commands since its last call. */
 function standInForSystemd(root: string): () => string[] {
   mkdirSync(join(root, 'run/systemd/system'), { recursive: true });
   const script = '#!/bin/sh\nif [ "$1" = is-active ]; then echo active; else echo "$*" >>/tmp/calls; fi\n';
@@ -83,7 +83,7 @@ test('the Debian package installs, starts, upgrades and is removed, and its reco
   const root = makeLocalDebian(['diffutils', 'passwd', 'systemd']);
   await install(t, root, `${manifest.version}-rc.1`);
   assert.equal(await shell(t, root, `dpkg --verify millrace; systemd-analyze verify ${unitFile}`), '');
-  // This fails if the unit exposes more than 2.0 of 10.
+  // Fails if the unit's exposure score is above 2.0 out of 10.
   await shell(t, root, `systemd-analyze security --offline=true --threshold=20 ${unitFile}; systemctl enable millrace`);
   assert.equal(statSync(join(root, 'etc/millrace')).mode & 0o007, 0);
 

@@ -24,7 +24,7 @@ const start: StartContainer = (t, script, variables) => {
 describe('the image', () => {
   testContainerStarts(start, requireImage);
 
-  test('serves on a read-only root, is not root, tells its health, and keeps records in its volume', async (t) => {
+  test('serves as a non-root user on a read-only root, reports its health, and keeps records in its volume', async (t) => {
     if (!requireImage(t)) return;
     const image = sharedImage();
     const hosts = join(tempDirFor(t), 'hosts');
@@ -42,7 +42,7 @@ describe('the image', () => {
     assert.equal(await first.sh(`node -p 'require("${addon}").loadFailure'; touch $KRB5RCACHEDIR/x`), '\n');
     await first.until(async () => (await first.exec(check)).code === 0, 'the health check passes');
     await first.sh('kafka-topics --bootstrap-server localhost:9092 --create --topic a; echo kept | millrace produce a');
-    // The end of process 1 may end this command too, so its status says nothing.
+    // The exit of PID 1 may kill this command too, so its status is ignored.
     await first.exec(['kafka-server-stop.sh']);
     assert.equal(await first.ended, 0);
 
@@ -67,7 +67,7 @@ describe('the image', () => {
     assert.deepEqual([await command.ended, aws.signers[0]], [0, 'role-of-container-task token'], command.printed);
   });
 
-  test('is not healthy while it waits for its quorum, and stops then too', async (t) => {
+  test('is unhealthy while it waits for its quorum, and can still be stopped', async (t) => {
     if (!requireImage(t)) return;
     const image = sharedImage();
     const env = {

@@ -6,7 +6,7 @@ import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 let [dist, installation]: (string | undefined)[] = [];
 
-/** The bundle of the present sources, made once in a process. */
+/** A bundle of the current sources, built once per process. */
 export function sharedDist(): string {
   if (dist === undefined) {
     dist = join(makeTempDir('millrace-dist-'), 'dist');
@@ -15,7 +15,7 @@ export function sharedDist(): string {
   return dist;
 }
 
-/** An installation of that bundle for this machine, made once in a process. */
+/** An installation of the shared bundle for this machine, built once per process. */
 export function sharedInstallation(): string {
   if (installation === undefined) {
     installation = makeTempDir('millrace-installation-');

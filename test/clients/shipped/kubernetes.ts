@@ -14,7 +14,7 @@ import type { Sandbox } from './sandbox.ts';
 const text = readSource('docker/kubernetes/millrace.yaml');
 const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
 
-/** Fails unless the objects fit the schemas of Kubernetes, in which unknown keys are errors. */
+/** Validates the objects against the Kubernetes schemas, treating unknown keys as errors. */
 const validator = `import sys, yaml, kubernetes_validate
 for each in yaml.safe_load_all(sys.stdin): kubernetes_validate.validate(each, '1.35', strict=True)`;
 
@@ -31,7 +31,7 @@ interface KubernetesObject {
 const objects: readonly KubernetesObject[] = parseAllDocuments(text).map((each) => each.toJS());
 const set = objects.find(({ kind }) => kind === 'StatefulSet') as unknown as StatefulSet;
 
-/** Each look starts processes, so it is not repeated at once. */
+/** Polls slowly, because each check starts processes. */
 function poll(pod: Sandbox, isSo: () => Promise<boolean>, what: string): Promise<void> {
   return pod.until(async () => (await isSo()) || sleep(500, false), what);
 }
@@ -46,7 +46,7 @@ function allInSync(pod: Sandbox): Promise<void> {
 describe('the manifests for Kubernetes', () => {
   // Installing the schemas takes long.
   if (isLongRun) {
-    test('fit the schemas, and would not with a mistyped key', async (t) => {
+    test('pass schema validation, which a mistyped key would fail', async (t) => {
       const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
       if (env === null) return;
       const validate = (input: string) => runCommand('python3', ['-c', validator], { env, input });
@@ -56,7 +56,7 @@ describe('the manifests for Kubernetes', () => {
     });
   }
 
-  test('fit each other, and name this version', () => {
+  test('are consistent with each other, and use this version', () => {
     const { serviceName, template } = set.spec;
     const ports = template.spec.containers[0].ports.map(({ name }) => name);
     for (const { spec } of objects) {
@@ -76,7 +76,7 @@ describe('the manifests for Kubernetes', () => {
     );
   });
 
-  test('make a cluster whose pods stop cleanly, and come back at other addresses with their records', async (t) => {
+  test('form a cluster whose pods stop cleanly, and restart at new addresses with their records', async (t) => {
     if (!requireImage(t)) return;
     const pods = new Pods(t, sharedImage(), set, { 'millrace-cluster/id': clusterId });
     const indexes = Array.from({ length: set.spec.replicas }, (_, index) => index);
@@ -111,7 +111,7 @@ describe('the manifests for Kubernetes', () => {
       await allInSync(other);
     }
 
-    // A machine is lost. The quorum and the records need the pod that has moved now.
+    // After a machine is lost, the quorum and the records depend on the pod that has moved.
     await pods.pod(0).stop('SIGKILL');
     if (isLongRun) {
       await pods.start(3);

@@ -20,7 +20,7 @@ export function makeLocalDebian(further: readonly string[]): string {
   writeFileSync(join(root, 'var/lib/dpkg/status'), `${runProgram('dpkg-query', ['--status', ...packages])}\n`);
   writeFileSync(join(root, 'var/lib/dpkg/info/format'), '1\n');
   for (const name of packages) writeFileSync(join(root, `var/lib/dpkg/info/${name}.list`), '/.\n');
-  // dpkg removes no folder that another package has, whichever that is.
+  // dpkg never removes a directory that another package owns.
   writeFileSync(join(root, 'var/lib/dpkg/info/base-files.list'), `${paths.join('\n')}\n`);
   writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\n');
   writeFileSync(join(root, 'etc/group'), 'root:x:0:\n');

@@ -1,6 +1,6 @@
 /**
- * Does for a StatefulSet what Kubernetes would: runs its pods from the image, each with an address of its own on a
- * private network, and gives them their variables, volumes and names. It throws at what it does not know.
+ * Emulates Kubernetes for a StatefulSet. It runs the pods from the image on a private network, each with its own
+ * address, variables, volumes and name, and throws on anything that it does not support.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -76,7 +76,7 @@ export class Pods {
     return this.running.get(index)!.sandbox;
   }
 
-  /** Starts the pod with a new address. Its claimed volumes are those that it had. */
+  /** Starts the pod with a new address and its existing persistent volumes. */
   async start(index: number, zone = ''): Promise<void> {
     await this.bridge.prints(/^up$/m);
     const { spec, metadata } = this.set;

@@ -12,15 +12,15 @@ import { type Ending, StartedProgram } from './started-program.ts';
 
 export interface SandboxOptions {
   readonly root: string;
-  /** `discarded`: the program sees its changes of the root, and nobody else does. */
+  /** With `discarded`, changes to the root are visible only to the program. */
   readonly writes: 'refused' | 'discarded' | 'kept';
   /** UID:GID */
   readonly user: string;
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
-  /** Files and folders of this machine, by their paths inside. They can be written to. */
+  /** Writable host files and directories, keyed by their path in the sandbox. */
   readonly mounts?: Readonly<Record<string, string>>;
-  /** Gives it a network of its own with only loopback, and runs these commands of the shell there. */
+  /** Creates a network namespace with only loopback, and runs these shell commands in it. */
   readonly network?: readonly string[];
   readonly hostname?: string;
 }
@@ -36,7 +36,7 @@ export function requireSandbox(t: Skippable, ...programs: string[]): boolean {
 const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 const line = (...words: string[]): string => words.map(quoted).join(' ');
 
-/** The words before a program that give it only these variables, and those that keep it from a cloud. */
+/** Arguments for `env` that set only these variables, plus those that disable cloud credentials. */
 const withOnly = (env: SandboxOptions['env']): string[] => [
   '-i',
   ...Object.entries({ ...noCloudCredentials, ...env }).map((each) => each.join('=')),
@@ -60,7 +60,7 @@ function scriptOf(command: readonly string[], options: SandboxOptions): string {
   const devices = ['/dev/null', '/dev/urandom'].map((path) => [path, path]);
   const enter = [findProgram('unshare')!, `--root=${root}`, `--wd=${cwd}`, ...userFlags(user)];
   return [
-    // The number that this process has outside.
+    // Reports this process's PID outside the namespace.
     'read pid _ </proc/self/stat; echo $pid >&3; exec 3>&-',
     ...(network === undefined ? [] : ['ip link set lo up', ...network]),
     ...(hostname === undefined ? [] : [line('hostname', hostname)]),
@@ -96,7 +96,7 @@ export class Sandbox extends StartedProgram {
     return runCommand('env', [...withOnly(this.options.env), ...enter, ...command], { input });
   }
 
-  /** The standard output of a line for the shell inside, which must succeed. */
+  /** Runs a shell script in the sandbox, asserts that it succeeds, and returns its standard output. */
   async sh(script: string): Promise<string> {
     const { code, stdout, stderr } = await this.exec(['sh', '-ec', script]);
     assert.equal(code, 0, `${script}\n${stdout}${stderr}`);

@@ -60,7 +60,7 @@ describe('the single file', () => {
 
     const page = await (await fetch(gateway, { headers: { accept: 'text/html' } })).text();
     assert.equal((await fetch(new URL(/src="([^"]+\.js)"/.exec(page)![1], gateway))).status, 200);
-    // A schema of this size is read by a process of its own, which has a limit of memory.
+    // A schema of this size is parsed in a separate process with a memory limit.
     const schema = `syntax = "proto3"; message M { ${Array.from({ length: 3000 }, (_, index) => `bool f${index}=${index + 1};`).join('')} }`;
     const body = JSON.stringify({ schemaType: 'PROTOBUF', schema });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
@@ -85,7 +85,7 @@ describe('the single file', () => {
     assert.deepEqual([stdout + stderr, aws.signers[0]], ['nothing to show\n', 'role-of-container-task token']);
   });
 
-  test('is the command of Apache Kafka that a link to it is named after', async (t) => {
+  test('runs as the Apache Kafka command that a symlink to it is named after', async (t) => {
     const user = newUser(t);
     if (user === null) return;
     const { program, cwd, env, output } = user;

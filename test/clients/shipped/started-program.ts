@@ -6,7 +6,7 @@ export interface Ending {
   after(run: () => unknown): void;
 }
 
-/** A program and those that it starts, as a group of processes that ends with the test. */
+/** A program and its children, in a process group that is killed when the test ends. */
 export class StartedProgram {
   /** Standard output and standard error so far. */
   printed = '';
@@ -30,13 +30,13 @@ export class StartedProgram {
     t.after(() => this.stop('SIGKILL'));
   }
 
-  /** Waits until it has printed this. Fails if it ends without. */
+  /** Waits for this output, and fails if the program exits first. */
   async prints(expected: RegExp): Promise<RegExpExecArray> {
     await this.until(() => expected.test(this.printed), `a line like ${expected} comes`);
     return expected.exec(this.printed)!;
   }
 
-  /** Waits until it is so. Fails with the program's output if that ends before. */
+  /** Waits for the condition, and fails with the program's output if it exits first. */
   async until(isSo: () => boolean | Promise<boolean>, what: string): Promise<void> {
     const isOver = async () => (await isSo()) || (this.hasEnded && assert.fail('the program has ended'));
     await until(isOver, what).catch((cause) => assert.fail(`${what}: ${cause.message}\n${this.printed}`));
@@ -51,7 +51,7 @@ export class StartedProgram {
     try {
       if (!this.hasEnded) process.kill(-this.child.pid!, signal);
     } catch (error) {
-      // All of them have ended.
+      // ESRCH means that the whole process group has exited.
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
     }
   }

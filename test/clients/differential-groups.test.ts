@@ -1,6 +1,6 @@
 /**
- * The same scenarios of group requests told to Apache Kafka and to a node of ours: their responses agree in every
- * field, apart from ids, ports and wording. Then what both have written: Apache's tool reads ours as it reads its own.
+ * Runs the same group scenarios against Apache Kafka and Millrace. The responses must agree in every field except IDs,
+ * ports and messages, and Apache's dump tool must show the same records for both.
  */
 
 import assert from 'node:assert/strict';
@@ -34,7 +34,7 @@ import {
 
 const rack = 'r1';
 
-/** Named in both configurations, so that they are neither's choice. */
+/** Set explicitly on both brokers, so that their defaults do not matter. */
 const properties = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '1',
@@ -106,7 +106,7 @@ async function tell(
 
 const scenarios = { ...groupScenarios, ...consumerGroupScenarios, ...consumerScenarioScenarios, ...handOverScenarios };
 for (const [name, scenario] of Object.entries(scenarios)) {
-  test(`${name}: every response is Apache Kafka's`, async (t) => {
+  test(`${name}: every response matches Apache Kafka's`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
     const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
@@ -117,7 +117,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 }
 
 const randomSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`random scenarios of consumers, MILLRACE_SEED=${randomSeed}: every response is Apache Kafka's`, async (t) => {
+test(`random consumer scenarios, MILLRACE_SEED=${randomSeed}: every response matches Apache Kafka's`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
@@ -131,7 +131,7 @@ test(`random scenarios of consumers, MILLRACE_SEED=${randomSeed}: every response
   }
 });
 
-/** What Apache's dump says of the records of the offsets topic, without what is of chance or time. */
+/** Apache's dump of the offsets topic, without random values and timestamps. */
 async function dump(tools: ApacheTools, directory: string, ids: ReadonlyMap<string, string>): Promise<string[]> {
   const file = join(directory, '__consumer_offsets-0', '00000000000000000000.log');
   const text = await tools.output(tool.dumpLogSegments, ['--offsets-decoder', '--files', file]);
@@ -169,7 +169,7 @@ function withSortedLists(line: string): string {
   });
 }
 
-/** The same for records about several members in one batch. */
+/** Sorts the records of different members within each batch. */
 function inOneOrder(lines: readonly string[]): string[] {
   const batches: string[][] = [];
   for (const line of lines) {
@@ -192,7 +192,7 @@ test('the offsets topic holds the records that Apache Kafka writes for the same 
 });
 
 // These come last, because they create further topics.
-test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records are Apache Kafka's`, async (t) => {
+test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records match Apache Kafka's`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const twins = new Twins(await TestConnection.connect(both.theirs.port), await TestConnection.connect(both.ours.port));

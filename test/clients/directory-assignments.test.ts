@@ -14,7 +14,7 @@ import { eventually } from '../support/nodes/until.ts';
 
 const partitions = 6;
 
-test('the controller learns in which of several directories replicas lie', async (t) => {
+test('the controller learns the log directory of each replica', async (t) => {
   const home = makeTempDir('millrace-two-');
   t.after(() => removeTempDir(home));
   const directories = [join(home, 'a'), join(home, 'b')];
@@ -42,7 +42,7 @@ test('the controller learns in which of several directories replicas lie', async
     }
     return found.size === partitions ? found : undefined;
   }, 'a directory for each partition');
-  // Two partitions have the same directory id where they lie in the same directory, and only there.
+  // Two partitions have the same directory ID if and only if they are in the same directory.
   for (const [one, path] of pathOf) {
     for (const [other, otherPath] of pathOf) {
       assert.equal(assigned.get(one) === assigned.get(other), path === otherPath, `${one} and ${other}`);

@@ -1,4 +1,4 @@
-/** A data directory goes from Apache Kafka to a node of ours and back, and each goes on where the other stopped. */
+/** A data directory moves from Apache Kafka to Millrace and back, and each continues where the other stopped. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
@@ -38,7 +38,7 @@ for (const [release, level] of [
   ['newest', '4.4-IV2'],
   ['previous', '4.3-IV0'],
 ] as const) {
-  test(`a directory of Apache Kafka at ${level} serves here and keeps its level, and ours serves there`, async (t) => {
+  test(`Millrace serves an Apache Kafka directory at ${level} and keeps its level, and Apache Kafka serves ours`, async (t) => {
     if (requireApacheKafka(t, release)) await changeHands(t, release, level);
   });
 }
@@ -64,7 +64,7 @@ async function changeHands(t: TestContext, release: KafkaRelease, level: string)
   assert.match(features, new RegExp(`metadata\\.version .* FinalizedVersionLevel: ${level}`));
   await produce(node.bootstrap, 500, 1000);
   await tools.output(tool.topics, ['--bootstrap-server', node.bootstrap, '--create', '--topic', 'ours']);
-  // Once more after an unclean end.
+  // Repeat after an unclean shutdown.
   await node.kill();
   await node.restart();
   assert.equal(await consume(node.bootstrap, 1000), numbers(0, 1000));

@@ -1,4 +1,4 @@
-/** Feature levels that Apache Kafka takes back, and those that it does not: from every metadata.version to every other. */
+/** Compares the allowed feature downgrades with Apache Kafka's, from every metadata.version to every other. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { features, latestMetadataVersion, metadataVersions } from '#engine/protocol/features.ts';
@@ -7,7 +7,7 @@ import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apac
 import { type ControllerScenario, runScenario } from '../support/apache/controller-scenario.ts';
 import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
 
-/** No session is over before its scenario is. */
+/** No session expires during a scenario. */
 const properties = { 'broker.session.timeout.ms': '600000' };
 const oldest = ['--release-version', '3.3-IV3'];
 const upgrade = 1;
@@ -53,12 +53,12 @@ class Levels {
     await this.#scenario.ask(title, 57, 2, { timeoutMs: 60_000, featureUpdates, validateOnly });
   }
 
-  /** One by one: Apache Kafka takes those of one request in an order of its own. */
+  /** Uses one request per feature, because Apache Kafka reorders the updates within a request. */
   async setEach(upgradeType: number, ...levels: readonly Level[]): Promise<void> {
     for (const level of levels) await this.update(upgradeType, false, level);
   }
 
-  /** Asks for every level of the features, by every type, and changes nothing. */
+  /** Validates every feature level with every upgrade type, without applying any. */
   async tryAll(...rows: readonly { readonly name: string; readonly levels: readonly number[] }[]): Promise<void> {
     for (const { name, levels } of rows) {
       for (const level of levels) for (const type of types) await this.update(type, true, [name, level]);
@@ -67,7 +67,7 @@ class Levels {
 }
 
 const metadataLevels = metadataVersions.map(({ level }) => level);
-/** One more than there are of each. */
+/** Includes one level above each feature's maximum. */
 const others = features.map(({ name, maxLevel }) => ({
   name,
   levels: Array.from({ length: maxLevel + 2 }, (_, level) => level),
@@ -92,7 +92,7 @@ const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerSc
     await scenario.createTopic('t', [[11, 12]], { 'min.insync.replicas': '2' });
     await scenario.heartbeat(12, { wantFence: true });
     await scenario.describe('t');
-    // All or nothing: the last of them cannot be.
+    // Updates are atomic, and the last one is invalid.
     await levels.update(safeDowngrade, false, on('group.version', 0), on('metadata.version', 22));
     await levels.setEach(safeDowngrade, on('metadata.version', 24), on('share.version', 0));
     await scenario.register(13);
@@ -124,7 +124,7 @@ const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerSc
 };
 
 for (const [title, scenario] of Object.entries(scenarios)) {
-  test(`features are taken back where Apache Kafka takes them back: ${title}`, async (t) => {
+  test(`feature downgrades match Apache Kafka's: ${title}`, async (t) => {
     if (!requireApacheKafka(t) || node === undefined) return;
     const tell = (teller: ControllerScenario) => scenario(new Levels(teller), teller);
     const theirs = await runScenario(tell, apache);

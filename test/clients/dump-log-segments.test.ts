@@ -19,7 +19,7 @@ async function dump(node: Millrace, log: string, suffix: string, ...flags: strin
   const list = files.map((name) => join(directory, name)).join(',');
   const { code, stdout, stderr } = await tools.run(tool.dumpLogSegments, [...flags, '--files', list]);
   assert.equal(code, 0, stdout + stderr);
-  // Indexes are preallocated by Apache Kafka and truncated at a close; of what is there nothing may be wrong.
+  // Apache Kafka preallocates indexes and trims them on close. The entries that exist must all be valid.
   assert.doesNotMatch(stdout + stderr, /mismatch|corrupt|could not be read|exception|not sane|isvalid: false/i);
   return stdout;
 }

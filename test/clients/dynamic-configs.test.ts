@@ -77,7 +77,7 @@ test('log.retention.ms of the cluster removes old segments', async (t) => {
   await alter(node, 'brokers', '', '--add-config', 'log.retention.ms=60000');
   const reader = await TestConnection.connect(node.port);
   t.after(() => reader.close());
-  // Even the last one goes, and a new, empty one begins where it ended.
+  // Even the active segment is deleted, and an empty one starts at its end offset.
   await until(() => {
     assert.ok(segments().length > 0, 'there is a segment at all times');
     return segments().join() === '00000000000000000004.log';

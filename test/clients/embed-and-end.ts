@@ -1,10 +1,10 @@
-/** Run by test/clients/embed-ends.test.ts: starts nodes, prints their process ids, and ends as it is told. */
+/** Run by test/clients/embed-ends.test.ts. Starts nodes, prints their PIDs, and exits in the requested way. */
 import { startBroker, startCluster } from '../../embed/index.ts';
 
 const [way] = process.argv.slice(2);
 if (way === 'wait') {
   const cluster = await startCluster({ nodes: 2 });
-  // What it wrote is left to the other node.
+  // The other node must clean up this node's files.
   await cluster.nodes[0]!.kill();
   console.log(cluster.nodes[1]!.pid);
   setInterval(() => {}, 1000);

@@ -12,7 +12,7 @@ import { until } from '../support/nodes/until.ts';
 
 const script = join(import.meta.dirname, './embed-and-end.ts');
 
-/** A process that has ended may be listed for seconds, until init takes note of it. */
+/** An exited process may stay a zombie for seconds, until init reaps it. */
 function isAlive(pid: number): boolean {
   try {
     return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));

@@ -39,7 +39,7 @@ test('records keep their keys, headers, partitions and times, as text or bytes',
   assert.deepEqual([...record!.value!], [0xc3, 0xa4]);
 });
 
-test('a read waits for as many records as it is told to, and says how many came', async () => {
+test('a read waits for the requested number of records, and reports how many arrived', async () => {
   await using broker = await startBroker({ topics: ['orders'] });
   const both = broker.read('orders', { count: 2 });
   await broker.produce('orders', ['a']);
@@ -51,10 +51,10 @@ test('a read waits for as many records as it is told to, and says how many came'
   );
 });
 
-test('a group is stable when its members are there', async () => {
+test('a group becomes stable once its members have joined', async () => {
   await using broker = await startBroker({ topics: { orders: { partitions: 2 } } });
   const kafka = new Kafka({ brokers: [broker.address], logLevel: logLevel.NOTHING });
-  // A member hears of others between two fetches.
+  // A member notices a rebalance only between fetches.
   const consumer = () => kafka.consumer({ groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100 });
   const consumers = [consumer(), consumer()];
   try {
@@ -86,7 +86,7 @@ test('a broker keeps its port and records over a stop, a crash and a start', asy
   assert.deepEqual(values(await broker.read('orders')), ['a', 'b']);
 });
 
-test('data in a directory that was given stays', async (t) => {
+test('data in a caller-supplied directory is kept', async (t) => {
   const directory = join(tempDirFor(t), 'data');
   const port = await freePort();
   const options = { directory, port, topics: ['orders'] };
@@ -100,7 +100,7 @@ test('data in a directory that was given stays', async (t) => {
   assert.deepEqual(values(await broker.read('orders')), ['a']);
 });
 
-test('a cluster goes on without one of its nodes', async () => {
+test('a cluster survives the loss of one node', async () => {
   await using cluster = await startCluster({ nodes: 3, topics: { orders: { partitions: 3 } } });
   await cluster.produce('orders', ['a', 'b', 'c']);
   const [first] = cluster.nodes;
@@ -112,12 +112,12 @@ test('a cluster goes on without one of its nodes', async () => {
   assert.deepEqual(values(await cluster.read('orders')), ['a', 'b', 'c', 'd']);
 });
 
-test('the port of a controller is held from its choice on, so that no broker can be given it', async (t) => {
+test("a controller's port is reserved once chosen, so that no broker can get it", async (t) => {
   if (findProgram('python3') === null) return void skipForWant(t, 'python3');
   const node = new NodeProcess();
   try {
     const port = String(await node.holdPort());
-    // Listeners of Node could share a port that is only held; the system gives it to nobody.
+    // Bind from Python, because Node's listeners could share a port that is only reserved.
     const bind = 'import socket, sys; socket.socket().bind(("127.0.0.1", int(sys.argv[1])))';
     assert.match((await runCommand('python3', ['-c', bind, port])).stderr, /Address already in use/);
   } finally {

@@ -1,4 +1,4 @@
-/** The examples run as their readers run them: with their own runners, and Millrace as the packed file. */
+/** Runs the examples as a user would, with their own test runners and the packed Millrace package. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const examples = join(root, 'examples');
-/** What each runner says at its end, and how it is given time on a busy machine. */
+/** Each runner's expected summary, and the flags that extend its timeout for a busy machine. */
 const runners = [
   { name: 'node-test', result: /pass 1\n/, flags: [] },
   { name: 'faults', result: /pass 10\n/, flags: [] },
@@ -63,7 +63,7 @@ for (const { name, result, flags } of runners) {
     }
     symlinkSync(millraceFolder, join(folder, 'node_modules/millrace'));
     symlinkSync(join(packages, 'node_modules/.bin'), join(folder, 'node_modules/.bin'));
-    // Otherwise node:test takes itself for a part of this run.
+    // Otherwise node:test would treat the child as part of this run.
     const command = ['-u', 'NODE_TEST_CONTEXT', 'npm', 'test', '--', ...flags];
     const { code, stdout, stderr } = await runCommand('env', command, { cwd: folder, env: { NO_COLOR: '1' } });
     assert.equal(code, 0, stdout + stderr);

@@ -1,6 +1,6 @@
 /**
- * Millrace's own features at once, on three nodes with two shards each and a quota: topics that are
- * declared, delayed or retried, tiered or compacted, and asleep go through a drain, a backup and a restore.
+ * Combines Millrace's own features on three two-shard nodes with a quota. Declared, delayed, retry, tiered, compacted
+ * and sleeping topics go through a drain, a backup and a restore.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -173,7 +173,7 @@ test('declared topics delay, retry, tier and compact records, also those of tran
   await until(async () => (await total('millrace_open_partitions')) <= 10, 'the partitions of the topics are closed');
 });
 
-test('a drain, a backup and producers at once lose and repeat nothing', async () => {
+test('a concurrent drain, backup and produce load neither lose nor duplicate records', async () => {
   await write(1, true);
   await Promise.all([millrace.run('node drain 3 --sample 0'), millrace.run(`backup create --to ${backups}`), write(6)]);
   await assertAsModelled();
@@ -183,7 +183,7 @@ test('a drain, a backup and producers at once lose and repeat nothing', async ()
   assert.match(await millrace.run(`apply ${file} --prune --dry-run`), /The cluster is as declared/);
 });
 
-test('a restore brings back what was delivered and what waits, and the topics can be balanced', async () => {
+test('a restore recovers delivered and waiting records, and the topics can be balanced', async () => {
   await millrace.run(`backup create --to ${backups}`);
   for (const topic of names) await client.admin.deleteTopic(topic);
   await cluster.informed();

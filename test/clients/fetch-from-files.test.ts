@@ -1,4 +1,4 @@
-/** Records that go from the page cache to the socket: what clients get of them, and what becomes of them meanwhile. */
+/** Zero-copy fetches from the page cache, including changes to the files while they are being sent. */
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ test('a slow reader gets all of the segments that are deleted meanwhile', onLinu
   const request = { topics: [{ name: river, partitions }], timeoutMs: 30_000 };
   await producer.call(deleteRecords.key, deleteRecords.version, request);
   await until(() => !firstSegments(node).some((path) => existsSync(path)), 'the first segments are deleted');
-  // None where the directory stalled a moment ago: records are read then.
+  // The count is 0 if the directory stalled recently, because records are then read into memory.
   t.diagnostic(`${namelessSegments(node.pid)} deleted files are held for the reader`);
   assertFirstSegments(await reader.read());
   await until(() => namelessSegments(node.pid) === 0, 'no deleted file is held any more');
@@ -78,7 +78,7 @@ test('a slow reader gets all of the segments that are compacted meanwhile, as th
   const soon = { name: 'min.compaction.lag.ms', configOperation: 0, value: '0' };
   const resources = [{ resourceType: 2, resourceName: river, configs: [soon] }];
   await producer.call(incrementalAlterConfigs.key, incrementalAlterConfigs.version, { resources, validateOnly: false });
-  // The newest record of the key that a segment has stays in it.
+  // Each segment keeps its newest record of the key.
   const isCleaned = (path: string) => existsSync(path) && statSync(path).size < 1_000_000;
   await until(() => firstSegments(node).every(isCleaned), 'the first segments are cleaned');
   t.diagnostic(`${namelessSegments(node.pid)} replaced files are held for the reader`);

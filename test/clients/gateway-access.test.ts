@@ -98,7 +98,7 @@ test('every route that shows or changes something refuses callers without a name
   assert.match(response.headers.get('www-authenticate') ?? '', /^Basic/);
 });
 
-test('a caller may do what access control lists say', async () => {
+test('ACLs determine what a caller may do', async () => {
   const [, clusters] = await ask('admin:all', '/v3/clusters');
   const cluster = `/v3/clusters/${(clusters as { data: { cluster_id: string }[] }).data[0]!.cluster_id}`;
   assert.equal((await ask('admin:all', `${cluster}/topics`, 'POST', { topic_name: 'orders' }))[0], 201);
@@ -160,7 +160,7 @@ test('the console’s routes change users, permissions and quotas for callers th
   assert.deepEqual(await ask('admin:all', '/console/api/quotas'), [200, []]);
 });
 
-/** What a browser does, without pages. Returns the cookie of its session. */
+/** Logs in as a browser would, and returns the session cookie. */
 async function loginByProvider(): Promise<string> {
   const cookieOf = (response: Response): string => response.headers.get('set-cookie')?.split(';')[0] ?? '';
   const sent = await fetch(`${root}/log-in?next=/%23groups`, { redirect: 'manual' });
@@ -229,7 +229,7 @@ test('the gateway also serves with TLS', async () => {
   assert.equal(status, 200);
 });
 
-test('an old password ends the session that began with it', async () => {
+test('changing a password ends the sessions that used the old one', async () => {
   const users = '/console/api/users';
   const dan = { name: 'dan', password: 'old', mechanism: 'SCRAM-SHA-512' };
   assert.equal((await ask('admin:all', users, 'PUT', dan))[0], 204);
@@ -287,7 +287,7 @@ test('only the caller that created a consumer can use it', async () => {
   assert.equal((await ask('ada:a:b', '/consumers/own/instances/c/subscription'))[0], 200);
 });
 
-test('failed authentications close no session of others', async () => {
+test("failed authentications do not evict other users' sessions", async () => {
   const settings = { bootstrap: `127.0.0.1:${node.port}`, mechanisms: ['PLAIN'] };
   await using clients = new CallerClients(settings, { maxSessions: 2 });
   const login = async (who: string) => {
@@ -300,7 +300,7 @@ test('failed authentications close no session of others', async () => {
   for (let index = 0; index < 4; index++) await assert.rejects(login(`ada:${index}`), /refuses this name and password/);
   assert.equal(await login('ada:a:b'), ada);
   assert.equal(await login('bob:c'), bob);
-  // One authentication more than there may be sessions closes the oldest.
+  // A login beyond the session limit closes the oldest session.
   await login('admin:all');
   assert.notEqual(await login('ada:a:b'), ada);
 });

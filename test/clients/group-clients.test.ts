@@ -88,7 +88,7 @@ test('kafkajs: members of a group come and go, and every record is read', async 
   assert.deepEqual((await admin.listGroups()).groups, []);
 });
 
-test('a member that dies without leaving is put out after its session, and the others read on', async (t) => {
+test('a member that dies without leaving is removed after its session timeout, and the others keep consuming', async (t) => {
   if (!requireKcat(t)) return;
   const node = await startMillrace({ properties }, t);
   await produce(t, node, 'all', values(100, 'a'));
@@ -102,7 +102,7 @@ test('a member that dies without leaving is put out after its session, and the o
   await until(() => values(100, 'b').every((value) => living.lines.includes(value)), 'the other reads all');
 });
 
-test('kcat joins a group, commits, and goes on where the group stopped', async (t) => {
+test('kcat joins a group, commits, and resumes at the committed offsets', async (t) => {
   if (!requireKcat(t)) return;
   const node = await startMillrace({ properties }, t);
   await produce(t, node, 'all', values(100, 'a'));
@@ -128,7 +128,7 @@ test('kcat: static members and cooperative rebalances', async (t) => {
   await until(async () => (await stateOf(node, 'g')).members === 2, 'two members');
   const all = (): string[] => [...one.lines, ...two.lines].sort();
   const sent = values(100, 'a');
-  // Partitions change hands in two rounds: there have to be records until both have some.
+  // A cooperative rebalance takes two rounds, so keep producing until both members have records.
   for (let round = 0; two.lines.length === 0; round++) {
     const more = values(20, `b${round}-`);
     sent.push(...more);
@@ -136,7 +136,7 @@ test('kcat: static members and cooperative rebalances', async (t) => {
     await until(() => all().length >= sent.length, 'they read what comes');
   }
   assert.deepEqual(all(), sent.sort());
-  // Static members do not leave: the next of the same name takes the place at once.
+  // A static member does not leave, and its successor with the same instance ID takes over immediately.
   two.kill();
   const again = member(t, node, 'again', ...cooperative, '-X', 'group.instance.id=two');
   await produce(t, node, 'all', values(100, 'c'));
@@ -180,12 +180,12 @@ test('@platformatic/kafka: members of a group come and go, and every record is r
     await produce(t, node, 'all', values(200, 'c'));
     await until(() => got.size === 600, 'the other has all partitions');
   } finally {
-    // While the node is there: they commit once more.
+    // Close the consumers before the node stops, because they commit on close.
     for (const consumer of consumers) await consumer.close(true);
   }
 });
 
-/** Of who is not to be put out, however slow the machine is. */
+/** For members that must not time out, however slow the machine is. */
 const longSession = ['-X', 'session.timeout.ms=60000'];
 
 interface Member {

@@ -1,4 +1,4 @@
-/** Groups go with the data directory: from Apache Kafka to a node of ours, over a kill, and back. */
+/** Groups survive moving the data directory from Apache Kafka to Millrace, a kill, and the move back. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -25,7 +25,7 @@ import { scrubBroker } from '../support/nodes/scrub.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
-/** Compressed, so that reading that is seen too. */
+/** The offsets topic is compressed, to test loading compressed batches too. */
 const properties = {
   'offsets.topic.num.partitions': '3',
   'offsets.topic.replication.factor': '1',
@@ -38,13 +38,13 @@ interface Failing {
   readonly errorCode: number;
 }
 
-/** Of the whole, or of its first partition. */
+/** The top-level error code, or that of the first partition. */
 function codeOf(response: object): number {
   const { errorCode: code, topics } = response as Partial<Failing & OffsetCommitResponse>;
   return code ?? topics?.[0]?.partitions[0]?.errorCode ?? 0;
 }
 
-/** Asks until a coordinator that is only beginning has begun. */
+/** Retries until the coordinator has finished loading. */
 async function settled<T extends object>(node: Listener, key: number, version: number, message: object): Promise<T> {
   const passing: number[] = [
     errorCode.COORDINATOR_NOT_AVAILABLE,
@@ -80,7 +80,7 @@ async function transact(node: Listener, id: string, partition: number, offset: b
   if (end !== 'open') await ask(apiKey.EndTxn, { committed: end });
 }
 
-/** Error codes of partitions whose offsets are asked for without those of transactions that are open. */
+/** The partitions' error codes for an OffsetFetch that requires stable offsets. */
 async function stability(node: Listener, partitionIndexes: readonly number[]): Promise<number[]> {
   const groups = [{ groupId: 'transacted', topics: [{ name: 'a', partitionIndexes }] }];
   const fetched = (await node.ask(apiKey.OffsetFetch, 8, { groups, requireStable: true })) as OffsetFetchResponse;
@@ -118,7 +118,7 @@ async function joinAsStatic(node: Listener): Promise<JoinGroupResponse> {
   return joined;
 }
 
-/** The member goes on as if nothing had been. */
+/** Checks that the member is still in the group, in the same generation. */
 async function isStillMember(node: Listener, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   const member = { groupId: 'members', memberId, generationId, groupInstanceId: 'i' };
   const beat = await settled<HeartbeatResponse>(node, apiKey.Heartbeat, 4, member);
@@ -177,7 +177,7 @@ async function areStillConsumers(node: Listener, members: readonly Consumer[], g
   assert.ok(members.every(({ memberEpoch }) => memberEpoch === group.groupEpoch));
 }
 
-test('groups, offsets and transactions of offsets go from Apache Kafka to us, over a kill, and back', async (t) => {
+test('groups, offsets and transactional offsets survive a move from Apache Kafka, a kill, and the move back', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
   const listen = (port: number): Listener => {

@@ -4,7 +4,7 @@ import type { MetadataResponse } from '#engine/protocol/generated/metadata-respo
 import { commitOf, deletion, type Listener, states } from '../support/apache/group-listener.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 
-/** Offsets of a group without members, by every version of fetching. */
+/** The offsets of a group without members, in every OffsetFetch version. */
 export async function offsetsOnly(node: Listener): Promise<void> {
   const group = 'simple';
   const asked = [
@@ -69,7 +69,7 @@ export async function offsetsOnly(node: Listener): Promise<void> {
   await fetch('deleted');
 }
 
-/** Where the coordinator is, by every version and type. */
+/** FindCoordinator in every version and for every key type. */
 export async function coordinators(node: Listener): Promise<void> {
   for (let version = 0; version <= 3; version++) {
     await node.say(`version ${version}`, apiKey.FindCoordinator, version, {

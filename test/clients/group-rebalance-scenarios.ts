@@ -17,7 +17,7 @@ import {
 
 const protocols = (...names: string[]) => names.map((name) => ({ name, metadata: subscription(['a']) }));
 
-/** A member that joins by version 3, without an id before; its response comes when the group has a generation. */
+/** Joins with version 3, which needs no member ID. The response arrives when the group has a new generation. */
 async function joinOld(node: Listener, name: string, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
   const { groupInstanceId, ...rest } = joining(groupId, more) as Joining & Record<string, unknown>;
   const version = groupInstanceId === undefined ? 3 : 5;
@@ -29,7 +29,7 @@ async function joinOld(node: Listener, name: string, groupId: string, more: Join
   return joined;
 }
 
-/** Waits until the group is being rebalanced, as one of its members is told. */
+/** Waits until the member's heartbeat reports a rebalance. */
 async function untilRebalance(
   node: Listener,
   groupId: string,
@@ -59,7 +59,7 @@ function syncing(
   return { groupId, generationId, memberId, assignments };
 }
 
-/** A group of one that is stable. */
+/** Creates a stable group with one member. */
 async function stable(node: Listener, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
   const one = await joinOld(node, 'one', groupId, more);
   node.keep('one joins', one);
@@ -67,13 +67,13 @@ async function stable(node: Listener, groupId: string, more: Joining = {}): Prom
   return one;
 }
 
-/** Two of a full group's three are there, then three; what the fourth is told, by old and new versions. */
+/** Fills a group to its limit of three, and records the errors for a fourth member in old and new versions. */
 export async function full(node: Listener): Promise<void> {
   const group = 'full';
   const one = await stable(node, group);
   const others = [joinOld(node, 'two', group), joinOld(node, 'three', group)];
   await untilRebalance(node, group, one);
-  // Both have to be there before the first joins again.
+  // Both must have joined before the first member rejoins.
   await untilMembers(node, group, 3);
   const again = (await node.ask(
     apiKey.JoinGroup,
@@ -120,7 +120,7 @@ export async function instancesInRebalance(node: Listener): Promise<void> {
   const isLeader = second.leader === second.memberId;
   const third = joinOld(node, 'third', group, more);
   const told = (await waits) as { errorCode: number };
-  // Whoever leads has its assignment at once; the other is told of the rebalance.
+  // The leader gets its assignment immediately, whereas a follower is notified of the rebalance.
   if (!isLeader) node.keep('two waits for its assignment', told);
   await untilRebalance(node, group, second);
   const rejoined = (await node.ask(
@@ -137,10 +137,10 @@ export async function instancesInRebalance(node: Listener): Promise<void> {
   await states(node, group);
 }
 
-/** Members of whom nothing is heard are put out: in a stable group, before they join, and before they sync. */
+/** Members time out in a stable group, before JoinGroup, and before SyncGroup. */
 export async function silence(node: Listener): Promise<void> {
   const group = 'silent';
-  // Long enough for what is asked before they are over, also of a node that gets little of its machine.
+  // Long enough for the requests that must precede the timeout, even on a busy machine.
   const short = { sessionTimeoutMs: 4000, rebalanceTimeoutMs: 4000 };
   const one = await stable(node, group, short);
   const beat = { groupId: group, generationId: one.generationId, memberId: one.memberId };
@@ -176,7 +176,7 @@ export async function silence(node: Listener): Promise<void> {
 const silentMs = 5000;
 
 async function untilCode(node: Listener, beat: object, code: number): Promise<void> {
-  // Not so often that it would keep the session.
+  // Heartbeat too rarely to keep the session alive.
   for (;;) {
     await delay(silentMs);
     const response = (await node.ask(apiKey.Heartbeat, 4, beat)) as HeartbeatResponse;

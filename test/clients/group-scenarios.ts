@@ -1,4 +1,4 @@
-/** Scenarios of requests of groups, each told to a node from its beginning; what the node returns is what it tells. */
+/** Scenarios of group requests. Each runs against one node and records its responses. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -15,7 +15,7 @@ import {
 import { coordinators, offsetsOnly } from './group-offset-scenarios.ts';
 import { full, instancesInRebalance, silence } from './group-rebalance-scenarios.ts';
 
-/** A member that takes part by version 4 or later: it is given an id, and joins with it. */
+/** Joins as in version 4 and later: gets a member ID, and then joins with it. */
 async function join(node: Listener, name: string, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
   const first = (await node.ask(apiKey.JoinGroup, 9, joining(groupId, more))) as JoinGroupResponse;
   node.name(first.memberId, `<${name}>`);
@@ -29,7 +29,7 @@ function syncing(groupId: string, generationId: number, memberId: string, assign
   return { groupId, generationId, memberId, protocolType: 'consumer', protocolName: 'range', assignments };
 }
 
-/** One member by itself: joins, syncs, commits, is described, leaves; with what is refused on the way. */
+/** A single member joins, syncs, commits, is described and leaves, with invalid requests at each stage. */
 async function alone(node: Listener): Promise<void> {
   const group = 'alone';
   await strangers(node, group);
@@ -40,7 +40,7 @@ async function alone(node: Listener): Promise<void> {
   await left(node, group, joined);
 }
 
-/** What is refused while there is no group. */
+/** Requests that fail because the group does not exist. */
 async function strangers(node: Listener, group: string): Promise<void> {
   await states(node, group);
   await node.say('heartbeat of nobody', apiKey.Heartbeat, 4, { groupId: group, generationId: 1, memberId: 'x' });
@@ -65,7 +65,7 @@ async function strangers(node: Listener, group: string): Promise<void> {
   );
 }
 
-/** What a group can't begin with. */
+/** Invalid first joins. */
 async function badBeginnings(node: Listener, group: string): Promise<void> {
   await node.say('no protocols', apiKey.JoinGroup, 9, joining('alone-2', { protocols: [] }));
   await node.say('no protocol type', apiKey.JoinGroup, 9, joining('alone-2', { protocolType: '' }));
@@ -150,7 +150,7 @@ async function served(node: Listener, group: string, { memberId, generationId }:
   );
 }
 
-/** What is not possible with a member is without. */
+/** Operations that fail while the group has a member succeed after it has left. */
 async function left(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   await node.say('another type joins', apiKey.JoinGroup, 9, joining(group, { protocolType: 'connect' }));
   await node.say(
@@ -173,7 +173,7 @@ async function left(node: Listener, group: string, { memberId, generationId }: J
   await states(node, group);
 }
 
-/** Two members: the second brings a rebalance, the leader gives out assignments, a change of metadata, and leaving. */
+/** Two members go through a rebalance, an assignment, a metadata change and leaving. */
 async function together(node: Listener): Promise<void> {
   const group = 'together';
   const one = await join(node, 'one', group);

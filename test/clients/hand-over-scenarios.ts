@@ -7,7 +7,7 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
 import { assignment, ClassicMember, described, Member, membersOf } from './consumer-group-scenarios.ts';
 
-/** The other member leaves before the first one has given its partition up. */
+/** The other member leaves before the first has revoked its partition. */
 async function returned(node: Listener): Promise<void> {
   const group = 'a partition that comes back';
   const [one, two] = membersOf(node, group);
@@ -20,7 +20,7 @@ async function returned(node: Listener): Promise<void> {
   await one.leave();
 }
 
-/** New targets come while a member gives partitions up: it must give up more, and stays in its epoch until then. */
+/** The target changes during a revocation. The member must revoke more, and keeps its epoch until it has. */
 async function more(node: Listener): Promise<void> {
   const group = 'more to give up';
   const [one, two, three] = membersOf(node, group);
@@ -37,7 +37,7 @@ async function more(node: Listener): Promise<void> {
   for (const member of [one, two, three]) await member.leave();
 }
 
-/** The time for giving partitions up ends while the member restarts. Its session goes on. */
+/** The rebalance timeout expires while the member restarts, but its session does not. */
 async function restarted(node: Listener): Promise<void> {
   const group = 'a restart while partitions are given up';
   const [one, two] = membersOf(node, group);
@@ -81,7 +81,7 @@ async function lateCommits(node: Listener): Promise<void> {
   await one.leave();
 }
 
-/** A subscription that changes between two assignments takes partitions back, and begins no new epoch of the member. */
+/** A subscription change between two assignments revokes partitions without bumping the member epoch. */
 async function changed(node: Listener): Promise<void> {
   const group = 'a subscription between assignments';
   const [one] = membersOf(node, group);

@@ -1,4 +1,4 @@
-/** What a node says of its data, by Apache Kafka's tools and by raw requests: to be the same after another node has taken over. */
+/** A node's state as Apache Kafka's tools and raw requests report it, for comparison after another node takes over. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ export async function handOverState(tools: ApacheTools, bootstrap: string, clien
     producers.set(`${name}-${partition}`, await producersOf(client, name, partition));
   }
   return {
-    // In which order a topic's configurations are said is chance.
+    // The order of a topic's configs is unspecified.
     topics: (await output(tool.topics, '--describe')).replaceAll(/Configs: (\S+)/g, (_, list: string) => {
       return `Configs: ${list.split(',').sort().join(',')}`;
     }),
@@ -65,7 +65,7 @@ async function producersOf(client: NodeClient, name: string, partition: number):
   return [...activeProducers].sort((a, b) => Number(a.producerId - b.producerId));
 }
 
-/** Apache's DumpLogSegments reads every file of every log in a directory that nobody uses, and finds nothing wrong. */
+/** Asserts that Apache's DumpLogSegments finds no error in any log file of a stopped node's directory. */
 export async function dumpAll(tools: ApacheTools, directory: string): Promise<void> {
   const files = readdirSync(directory, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && !/-(delete|stray)$|^__cluster_metadata/.test(entry.name))

@@ -21,7 +21,7 @@ const tools = new ApacheTools();
 after(() => tools.close());
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
-/** So that a kill finds the log's start in its file. */
+/** Frequent checkpoints let the log start offset survive a kill. */
 const quick = { 'log.flush.start.offset.checkpoint.interval.ms': '200' };
 const recordsPerBatch = 4;
 
@@ -57,7 +57,7 @@ class Producer {
     }
   }
 
-  /** The last batch once more is told from a new one, and a gap is a gap. */
+  /** Checks that a retry of the last batch is deduplicated, and that a sequence gap is rejected. */
   async sendAgain(client: NodeClient): Promise<void> {
     const end = await client.offset('idempotent', 0, -1);
     const again = await client.produce('idempotent', 0, this.#lastBatch);
@@ -86,7 +86,7 @@ class Scenario {
     return handOverState(tools, bootstrap, this.#client);
   }
 
-  /** Where the log begins from which records are deleted. */
+  /** The log start offset of the partition from which records are deleted. */
   startOfPlain(): Promise<number> {
     return this.#client.offset('plain', 1, -2);
   }
@@ -108,7 +108,7 @@ class Scenario {
     await this.addMore(node, 'a');
   }
 
-  /** A little of everything more. */
+  /** Adds a little more of each kind of data. */
   async addMore(node: Served, name: string): Promise<void> {
     const client = this.#client;
     for (let partition = 0; partition < 3; partition++) {
@@ -124,7 +124,7 @@ class Scenario {
     assert.deepEqual(await client.deleteRecords('plain', 1, end - 2), { code: 0, low: end - 2 });
     await client.createTopic(`topic-${name}`, 2);
     await client.createTopic(`passing-${name}`, 2);
-    // Apache Kafka says that a topic is made a moment before its broker knows of it.
+    // Apache Kafka acknowledges a new topic shortly before its broker knows it.
     const produced = async () => (await client.produce(`passing-${name}`, 0)).errorCode === 0 && 'there';
     assert.equal(await eventually(produced, 'the new topic is there'), 'there');
     assert.deepEqual(await client.deleteTopics([`passing-${name}`]), [0]);
@@ -132,7 +132,7 @@ class Scenario {
   }
 }
 
-test('a data directory goes back and forth between Apache Kafka and us, and all that is in it stays', async (t) => {
+test('a data directory moves back and forth between Apache Kafka and Millrace without losing anything', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
   const scenario = new Scenario(t);
@@ -147,7 +147,7 @@ test('a data directory goes back and forth between Apache Kafka and us, and all 
     await scenario.producer.sendAgain(client);
   };
 
-  /** A kill takes back what of the log's start no checkpoint tells yet, as it does in Apache Kafka. */
+  /** As in Apache Kafka, a kill reverts the log start offset to its last checkpoint. */
   const checkpointed = async (): Promise<void> => {
     const line = `plain 1 ${await scenario.startOfPlain()}`;
     const file = join(logDirectory, 'log-start-offset-checkpoint');
@@ -183,7 +183,7 @@ test('a data directory goes back and forth between Apache Kafka and us, and all 
   await check(node, state);
   await scenario.addMore(node, 'd');
   state = await scenario.state(node);
-  // The last word has Apache Kafka, over what a kill of ours left.
+  // Finally, Apache Kafka recovers the directory of a killed Millrace node.
   await checkpointed();
   await node.kill();
 

@@ -1,4 +1,4 @@
-/** What Apache Kafka's tools show of a cluster of three nodes of ours, and of the files that it leaves. */
+/** Apache Kafka's inspection tools on a three-node Millrace cluster and its files. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { copyFileSync, readdirSync } from 'node:fs';
@@ -20,13 +20,13 @@ const tools = new ApacheTools();
 const home = makeTempDir('millrace-inspection-');
 const cleanUp: (() => Promise<void>)[] = [];
 let cluster: TestCluster;
-/** In the metadata log: the topic was made below. */
+/** A metadata log offset after the topic's creation. */
 let made = 0;
 const ids = [1, 2, 3] as const;
 
 before(async () => {
   if (apacheKafkaClasspath() === null) return;
-  // Snapshots after hardly more than what a cluster begins with.
+  // A low threshold, so that a snapshot follows soon after bootstrap.
   const properties = { 'metadata.log.max.record.bytes.between.snapshots': '2000' };
   const members = ids.map((id) => ({ id, of: 'millrace', roles: 'broker,controller', properties }) as const);
   cluster = await TestCluster.start(members, { after: (run) => cleanUp.push(run) });
@@ -52,7 +52,7 @@ function controllers(): string[] {
   return ['--bootstrap-controller', ids.map((id) => `127.0.0.1:${cluster.node(id).place.controllerPort}`).join(',')];
 }
 
-test('kafka-cluster tells the id of the cluster, and where its brokers and controllers are', async (t) => {
+test('kafka-cluster reports the cluster ID and the endpoints of brokers and controllers', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const where of [['--bootstrap-server', cluster.bootstrap()], controllers()]) {
     assert.match(await tools.output(tool.cluster, ['cluster-id', ...where]), new RegExp(`Cluster ID: ${clusterId}`));
@@ -73,7 +73,7 @@ test('kafka-cluster tells the id of the cluster, and where its brokers and contr
   );
 });
 
-test('our kafka-cluster, kafka-features and kafka-metadata-quorum print what those of Apache Kafka print', async (t) => {
+test("our kafka-cluster, kafka-features and kafka-metadata-quorum print the same as Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const brokers = `--bootstrap-server ${cluster.bootstrap()}`;
   const remove = 'remove-controller --controller-id 9 --controller-directory-id AAAAAAAAAAAAAAAAAAAAaQ';
@@ -155,7 +155,7 @@ test('kafka-broker-api-versions, kafka-log-dirs and kafka-get-offsets ask every 
   assert.deepEqual([ends.length, ends.reduce((sum, end) => sum + end, 0)], [6, 60]);
 });
 
-test('kafka-configs sets what counts for one broker, for all of them, and for a topic', async (t) => {
+test('kafka-configs sets per-broker, cluster-wide and topic configs', async (t) => {
   if (!requireApacheKafka(t)) return;
   const alter = (entity: readonly string[], ...change: string[]) => run(tool.configs, '--alter', ...entity, ...change);
   const describe = (...entity: string[]) => run(tool.configs, '--describe', ...entity);
@@ -198,11 +198,11 @@ test('kafka-replica-verification compares the replicas of a topic until it is st
   assert.ok(!lines.some((line) => /unmatched|doesn't match/.test(line)), lines.join('\n'));
 });
 
-/** Of a node that has stopped: the shell takes the lock of a directory that it reads in. */
+/** The node must be stopped, because the shell locks the directory that it reads. */
 async function shell(file: string, ...command: string[]): Promise<string> {
   const ask = () =>
     runTool('org.apache.kafka.shell.MetadataShell', ['--snapshot', file, ...command], { timeoutMs: 60_000 });
-  // On a busy machine the shell now and then reads to the end and then waits for ever: it is asked again.
+  // On a busy machine the shell sometimes hangs after reading to the end, so retry.
   const { code, stdout, stderr } = await ask().catch(ask).catch(ask);
   assert.equal(code, 0, stdout + stderr);
   return stdout;
@@ -235,7 +235,7 @@ test('kafka-metadata-shell and kafka-dump-log read the log and the snapshots of 
       /SnapshotHeader[\s\S]*REGISTER_BROKER_RECORD[\s\S]*SnapshotFooter/,
     );
     assert.match(await dumped(join(metadata, log)), /"type":"[A-Z_]+"/);
-    // Ours takes no lock: it reads where the leader is running.
+    // Our shell takes no lock, so it can read the running leader's directory.
     for (const place of [directoryOf(id), join(metadata, snapshot)]) {
       const ours = await runOurs(metadataShell, ['--snapshot', place, 'ls', '/topics']);
       assert.deepEqual(ours, { code: 0, stdout: 'shown\n', stderr: '' });

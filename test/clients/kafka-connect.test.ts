@@ -184,7 +184,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
     const counts = (await Promise.all([source(), mirrored()])).map((ids) => new Set(ids.flat()).size);
     return Math.min(...counts) >= count && sunk().size >= count;
   };
-  /** Goes on inserting, so that transactions are open, until the rows up to the next insert have arrived everywhere. */
+  /** Keeps inserting, so that transactions stay open, until the next row has arrived everywhere. */
   const keepInserting = (what: string): Promise<void> => {
     const count = rowCount + 1;
     return worker.until(() => insert(50).then(() => delivered(count)), what);

@@ -1,4 +1,6 @@
-/** bin/kafka-storage.sh does and says what Apache Kafka's storage tool does, and each starts what the other formatted. */
+/**
+ * bin/kafka-storage.sh matches Apache Kafka's storage tool, and each broker starts on what the other tool formatted.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -123,7 +125,7 @@ async function tell(scenario: Scenario, run: Run, home: string): Promise<string[
   return told;
 }
 
-/** The lines without stack traces, paths, chance and our own hints; directories are formatted in any order. */
+/** The output without stack traces, paths, random values and our hints. Directories may be formatted in any order. */
 function comparable({ stdout, stderr }: Ran, home: string): string[] {
   const lines = `${stdout}\n${stderr}`
     .replaceAll(home, 'HOME')
@@ -131,7 +133,7 @@ function comparable({ stdout, stderr }: Ran, home: string): string[] {
     .filter((line) => !/^\tat |^\s*$|^Caused by|^SLF4J|log4j|^Hint: /i.test(line))
     .map((line) => line.replace(/^(Exception in thread "main" )?java\.[\w.]+: /, ''))
     .map((line) => line.replace(/directory\.id=[^,}]{22}/, 'directory.id=D'))
-    // Of several directories Apache Kafka names the first by the hashes of their names, and these are chance.
+    // Apache Kafka reports whichever directory comes first in hash order, which is random here.
     .map((line) => line.replace(/^(Log directory HOME\/|Invalid cluster\.id in: HOME\/)\w+/, '$1x'));
   return [
     ...lines.filter((line) => !line.startsWith('Formatting ')),
@@ -145,7 +147,7 @@ function filesIn(home: string): string[] {
   return names.filter((name) => !/^(server\.properties|log)$|__cluster_metadata-0|\.checkpoint$/.test(name));
 }
 
-test('the storage tool says, returns and leaves what that of Apache Kafka does', async (t) => {
+test("the storage tool's output, exit status and files match Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());
@@ -165,7 +167,7 @@ async function dump(tools: ApacheTools, file: string): Promise<string> {
     .replace(/"lastContainedLogTimestamp":[1-9]\d*/g, '"lastContainedLogTimestamp":T');
 }
 
-test('checkpoints of initial controllers hold the records that those of Apache Kafka do', async (t) => {
+test("checkpoints with initial controllers have the same records as Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());

@@ -144,7 +144,7 @@ test('in a streams group a store warms up on a second instance, and words are co
     if (isLongRun) await shared();
   }
   if (isLongRun) {
-    // An instance comes back with a store that is complete, and nothing is written that would tell it so.
+    // An instance restarts with an up-to-date store, and no new changelog record arrives to confirm that.
     running[1]!.kill('SIGKILL');
     await until(async () => (await describeStreamsGroup(client, 'word-count')).members.length === 1);
     running[1] = instances[1]!.start();

@@ -16,7 +16,7 @@ const kafka = new Kafka({
   logLevel: logLevel.NOTHING,
 });
 
-test('kafkajs administrates topics, partitions, configs and records', async (t) => {
+test('kafkajs manages topics, partitions, configs and records', async (t) => {
   const admin = kafka.admin();
   await admin.connect();
   t.after(() => admin.disconnect());
@@ -48,7 +48,7 @@ test('kafkajs administrates topics, partitions, configs and records', async (t) 
   });
   const described = await admin.describeConfigs({ includeSynonyms: true, resources: [resource] });
   const entries = new Map(described.resources[0].configEntries.map((entry) => [entry.configName, entry.configValue]));
-  // AlterConfigs sets all: what it does not name goes back to its default.
+  // AlterConfigs resets every config that it omits to its default.
   assert.deepEqual([entries.get('max.message.bytes'), entries.get('retention.ms')], ['2000', '604800000']);
 
   const producer = kafka.producer();

@@ -16,7 +16,7 @@ async function kcat(node: Millrace, args: readonly string[], input?: string): Pr
   return stdout;
 }
 
-/** All of a topic, or of one partition, in the form that is given. */
+/** Consumes a whole topic or partition in the given output format. */
 function consume(node: Millrace, topic: string, format: string, ...args: string[]): Promise<string> {
   return kcat(node, ['-C', '-q', '-t', topic, '-o', 'beginning', '-e', '-f', format, ...args]);
 }
@@ -38,7 +38,7 @@ test('kcat produces with every codec and consumes by partition', async (t) => {
   }
 });
 
-test('kcat produces with every acknowledgement, one record a request and many', async (t) => {
+test('kcat produces with every acks setting, with and without batching', async (t) => {
   const node = requireKcat(t) ? shared : null;
   if (node === null) return;
   for (const acks of ['0', '1', 'all']) {
@@ -46,7 +46,7 @@ test('kcat produces with every acknowledgement, one record a request and many', 
       const topic = `acks-${acks}-${size}`;
       const args = ['-P', '-t', topic, '-p', '1', '-X', `acks=${acks}`, '-X', `batch.num.messages=${size}`];
       await kcat(node, args, `${lines(500, '').join('\n')}\n`);
-      // With acks=0 it ends before all that it sent has come.
+      // With acks=0, kcat may exit before all its records have arrived.
       const isThere = async () => (await kcat(node, ['-Q', '-t', `${topic}:1:-1`])).includes('offset 500');
       await until(isThere, `all of ${topic} has come`);
       assert.equal(await consume(node, topic, '%s ', '-p', '1'), `${lines(500, '').join(' ')} `, topic);
@@ -94,7 +94,7 @@ test('kcat sends messages of many megabytes', async (t) => {
     const got = await kcat(node, ['-C', '-q', '-t', 'huge', '-p', '0', '-o', String(index), '-c', '1', ...limits]);
     assert.ok(got === `${text}\n`, `${megabytes} MB`);
   }
-  // Larger than a chunk of memory between threads: one of the partitions is owned elsewhere, whoever serves the client.
+  // The record exceeds a shared memory chunk, and one of the two partitions is always on another shard.
   for (const partition of ['0', '1']) {
     const text = 'y'.repeat(5 << 20);
     writeFileSync(file, text);
@@ -126,7 +126,7 @@ test('kcat lists metadata and looks offsets up', async (t) => {
   assert.equal(await kcat(node, ['-C', '-q', '-t', 'listed', '-p', '1', '-o', '1', '-c', '1', '-f', '%s']), 'b');
 });
 
-test('kcat is refused transactions, and the node goes on', async (t) => {
+test("kcat's transactions are rejected, and the node keeps running", async (t) => {
   const node = requireKcat(t) ? shared : null;
   if (node === null) return;
   const args = ['-b', node.bootstrap, '-P', '-t', 'tx', '-X', 'transactional.id=t', '-m', '3'];

@@ -345,7 +345,7 @@ suite('failures', () => {
     const blocked = Promise.allSettled(
       Array.from({ length: 10 }, () => kerberos.initiate(credentials, 'kafka@localhost')),
     );
-    // Four of this thread, and the worker's.
+    // Four requests from this thread, and one from the worker.
     await until(() => waiting.length >= 5);
     const accepted = await kerberos.accept({ principal: broker, keytab: kdc.keytabOf(broker) }, token);
     assert.equal(accepted.client, `alice@${realm}`);

@@ -104,7 +104,7 @@ async function useCluster([first, second, third]: readonly Host[], topic: string
   assert.match(quorum, /^CurrentVoters: +\[.*74201.*74202.*74203/m);
 }
 
-test('three nodes are set up, used, and go on without one of them, as guides describe it', async (t) => {
+test('three nodes are set up and used as the guides describe, and survive the loss of one', async (t) => {
   const hosts = await makeHosts(t);
   const clusterId = (await type(hosts[0]!, 'bin/kafka-storage.sh random-uuid')).trim();
   for (const host of hosts) {

@@ -1,4 +1,4 @@
-/** Requests larger than the memory that threads hand to each other in one piece. */
+/** Requests that are larger than one shared memory chunk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';

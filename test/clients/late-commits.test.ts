@@ -1,4 +1,4 @@
-/** Offsets that the replicas of the offsets topic do not confirm, in time or as long as they are away: by Apache Kafka, and by ours. */
+/** Offset commits whose replication is late or blocked by missing replicas, on Apache Kafka and on Millrace. */
 import assert from 'node:assert/strict';
 import { kill } from 'node:process';
 import { test } from 'node:test';
@@ -55,7 +55,7 @@ async function committed(port: number, groupId: string): Promise<bigint | undefi
 }
 
 for (const program of ['millrace', 'apache'] as const) {
-  test(`a commit that a follower holds up is refused in time, and counts once the follower has it (${program})`, async (t) => {
+  test(`a commit blocked by a follower times out, and takes effect once it is replicated (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties });
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };
@@ -69,7 +69,7 @@ for (const program of ['millrace', 'apache'] as const) {
     try {
       assert.equal(await commit(port, groupId, 2n), errorCode.COORDINATOR_NOT_AVAILABLE);
       assert.equal(await committed(port, groupId), 1n);
-      // A consumer that takes over is not told where the one before it was earlier.
+      // A consumer that takes over must not get its predecessor's stale offset.
       assert.equal((await fetched(port, groupId, true))?.errorCode, errorCode.NOT_COORDINATOR);
     } finally {
       kill(pid, 'SIGCONT');
@@ -78,7 +78,7 @@ for (const program of ['millrace', 'apache'] as const) {
   });
 }
 
-/** How much a broker has of the offsets topic. */
+/** The size of a broker's replicas of the offsets topic. */
 async function sizeOf(port: number): Promise<bigint> {
   const { results } = await callOnce<DescribeLogDirsResponse>(port, apiKey.DescribeLogDirs, 4, { topics: null });
   const topics = results.flatMap((directory) => directory.topics).filter(({ name }) => name === '__consumer_offsets');
@@ -86,7 +86,7 @@ async function sizeOf(port: number): Promise<bigint> {
 }
 
 for (const program of ['millrace', 'apache'] as const) {
-  test(`who coordinates with too few replicas tells what is committed, and the rest once another one is back (${program})`, async (t) => {
+  test(`a coordinator with too few replicas returns committed offsets, and the rest once a replica is back (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const replicated = { ...properties, 'offsets.topic.replication.factor': '3', 'min.insync.replicas': '2' };
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties: replicated });

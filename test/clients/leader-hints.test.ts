@@ -1,4 +1,4 @@
-/** Where a leader is now, told to those who ask somebody else (KIP-951): as Apache Kafka tells it, and as its clients use it. */
+/** Leader hints (KIP-951) must match Apache Kafka's, and work with its clients. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -48,7 +48,7 @@ function fetch(
   return callOnce(from.port, apiKey.Fetch, version, request);
 }
 
-test('who asks a broker that does not lead is told of the leader in the words of Apache Kafka', async (t) => {
+test('a non-leader returns the same leader hint as Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const places = await freePlaces(3);
   const [ours, other, apache] = places as [Place, Place, Place];
@@ -59,7 +59,7 @@ test('who asks a broker that does not lead is told of the leader in the words of
     new ClusterNode(apache, places, { of: 'apache', properties: { ...properties, 'broker.rack': 'attic' } }),
   ];
   await startAll(t, members);
-  // Led by the first and the third once the second was away, in an epoch that is not the first.
+  // After broker 2 has been down, brokers 1 and 3 lead these partitions in a later epoch.
   const replicas = [
     [2, 1, 3],
     [2, 3, 1],
@@ -97,7 +97,7 @@ test('who asks a broker that does not lead is told of the leader in the words of
       );
     }
     for (const version of [15, 16, 17, 18]) {
-      // Without an epoch a follower is read of as well; one that nobody has is refused by all.
+      // Without a leader epoch a follower would serve the fetch, but every broker rejects a stale epoch.
       const told = await fetch(other, version, far, 0);
       assert.deepEqual(told, await fetch(apache, version, far, 0), `Fetch ${version}`);
       assert.equal(told.responses[0]!.partitions[0]!.errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
@@ -115,7 +115,7 @@ test('who asks a broker that does not lead is told of the leader in the words of
   }
 });
 
-/** What two leaders say of themselves, without who they are. */
+/** A leader's response without its own ID, so that two leaders can be compared. */
 function shapeOf({ responses, nodeEndpoints }: FetchResponse, id: number): unknown {
   const [response] = responses[0]!.partitions;
   const { leaderId, leaderEpoch } = response!.currentLeader;
@@ -137,14 +137,14 @@ const count = 150;
 const attempts = 4;
 const stepMs = 30_000;
 
-/** Whether it came to be in the time of a step. */
+/** Whether the condition becomes true within `stepMs`. */
 async function inTime(isSo: () => Promise<boolean>): Promise<boolean> {
   for (const endMs = performance.now() + stepMs; performance.now() < endMs; await sleep(20))
     if (await isSo()) return true;
   return false;
 }
 
-/** The replicas change places, and the first of them is elected. */
+/** Reorders the replicas and elects the preferred leader. */
 async function moveLeader(via: Place, name: string, replicas: readonly number[]): Promise<void> {
   const partitions = [{ partitionIndex: 0, replicas }];
   await callOnce(via.port, apiKey.AlterPartitionReassignments, 0, { timeoutMs: 5000, topics: [{ name, partitions }] });
@@ -152,7 +152,7 @@ async function moveLeader(via: Place, name: string, replicas: readonly number[])
   await callOnce(via.port, apiKey.ElectLeaders, 2, { electionType: 0, topicPartitions, timeoutMs: 5000 });
 }
 
-/** A producer and a consumer that ask for nothing twice, while the leader moves: whether both get to their end. */
+/** Whether a producer and a consumer that never refresh their metadata both finish while the leader moves. */
 async function bothFinish(places: readonly Place[], topic: string, home: string): Promise<boolean> {
   const [first] = places as [Place];
   const [producing, consuming] = [new ApacheTools(), new ApacheTools()];
@@ -160,7 +160,7 @@ async function bothFinish(places: readonly Place[], topic: string, home: string)
   const assignments = [{ partitionIndex: 0, brokerIds: [1, 2, 3] }];
   const topics = [{ name: topic, numPartitions: -1, replicationFactor: -1, assignments }];
   await callOnce(first.port, apiKey.CreateTopics, 7, { topics, timeoutMs: 5000 });
-  // Nothing is asked for again before the test is over: only a response can tell where the leader went.
+  // The backoffs outlast the test, so only a leader hint can reveal the new leader.
   const longTimeouts = ['retry.backoff.ms=600000', 'retry.backoff.max.ms=600000', 'metadata.max.age.ms=600000'];
   const file = join(home, 'producer.properties');
   writeFileSync(
@@ -204,8 +204,8 @@ test("Apache's producer and consumer go to a new leader without asking for metad
   t.after(() => removeTempDir(home));
   const nodes = await startQuorum(t, 3, { 'auto.leader.rebalance.enable': 'false' });
   const places = nodes.map(({ place }) => place);
-  // Who goes where it was told to before the new leader itself knows is told of the old one, and waits as in every
-  // cluster. It takes a busy machine, and does not happen every time.
+  // A client that reaches the new leader before that knows of its election is pointed to the old one, and backs off, as
+  // in any cluster. This happens occasionally on a busy machine.
   let attempt = 1;
   while (!(await bothFinish(places, `moving-${attempt}`, home))) assert.ok(++attempt <= attempts, 'they did not go on');
 });

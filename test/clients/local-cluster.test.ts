@@ -1,4 +1,4 @@
-/** `npm run cluster`, as somebody at a terminal has it. */
+/** `npm run cluster`, as used from a terminal. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -45,7 +45,7 @@ class Terminal {
   }
 }
 
-test('a cluster is started, stopped by Ctrl-C, and goes on with its data', async (t) => {
+test('a cluster starts, stops on Ctrl-C, and restarts with its data', async (t) => {
   const directory = join(tempDirFor(t), 'cluster');
   const basePort = await freeRange(110);
   const ports = new Map([1, 2, 3].map((nodeId) => [nodeId, basePort + 2 * (nodeId - 1)]));

@@ -1,4 +1,4 @@
-/** A broker that advertises an address where nothing listens tells why its clients get nowhere. */
+/** A broker that advertises an unreachable address logs why its clients fail. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
@@ -6,7 +6,7 @@ import { freePorts } from '../support/nodes/free-port.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { until } from '../support/nodes/until.ts';
 
-test('a client that cannot reach the advertised address gets a line that says so', async (t) => {
+test('a client that cannot reach the advertised address is logged', async (t) => {
   const [nowhere] = await freePorts(1);
   const properties = { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${nowhere}` };
   const node = await startMillrace({ properties }, t);

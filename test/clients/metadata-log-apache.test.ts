@@ -1,4 +1,4 @@
-/** Apache Kafka reads the metadata directory that we write, and we the one that it writes. */
+/** Apache Kafka and Millrace read each other's metadata directories. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ const clusterId = 'bWlsbHJhY2UtdGVzdC0wMQ';
 const endpoints = [{ name: 'CONTROLLER', host: 'localhost', port: 21593 }];
 const environment = { clock: systemClock, random: new SeededRandom(3), checksum, codec: metadataCodec };
 
-/** On a busy machine the shell now and then reads a snapshot to its end and then waits for ever: it is asked again. */
+/** On a busy machine the shell sometimes hangs after reading a snapshot, so it is retried. */
 async function runShell(args: readonly string[]): Promise<CommandResult> {
   const run = () => runTool('org.apache.kafka.shell.MetadataShell', args);
   return run().catch(run).catch(run);
@@ -34,7 +34,7 @@ async function dump(file: string): Promise<string> {
   return stdout;
 }
 
-/** What differs between two runs: times, checksums, ids by chance. */
+/** Removes what differs between runs: timestamps, checksums and random IDs. */
 function withoutChance(text: string): string {
   return text
     .replace(/^Dumping .*$/gm, '')

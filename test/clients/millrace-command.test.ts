@@ -1,4 +1,4 @@
-/** The command `millrace`: what it does with a cluster, as people type it. */
+/** The `millrace` command against a cluster, with the arguments that users type. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -76,7 +76,7 @@ test('records are written from lines and read back, with keys, headers and times
   assert.equal(await lags(), 0);
   await output(['group', 'reset', 'readers', '--topic', 'letters', '--to', 'earliest']);
   assert.equal(await lags(), 3);
-  // No place outside of the log: the ends stand in for it.
+  // An out-of-range offset is clamped to the log's start or end.
   await output(['group', 'reset', 'readers', '--topic', 'letters', '--to', '1000000']);
   assert.equal(await lags(), 0);
   assert.match(await output(['group', 'list']), /^readers +Empty +consumer$/m);
@@ -92,7 +92,7 @@ test('records are written from lines and read back, with keys, headers and times
   assert.equal(await output(['group', 'delete', 'readers']), 'deleted readers\n');
 });
 
-test('a topic goes through JSON into another one with nothing lost', async () => {
+test('a topic is copied losslessly through JSON', async () => {
   for (const topic of ['first', 'second']) await output(['topic', 'create', topic, '--partitions', '3']);
   await output(['topic', 'create', 'narrow']);
   const notText = Buffer.from([0xc3, 0x28, 0]);
@@ -128,7 +128,7 @@ test('a topic goes through JSON into another one with nothing lost', async () =>
   await output(['produce', 'narrow', '--json', '--partition', 'by-key'], saved);
 });
 
-test('a line that is no record is named, and what was written before it is counted', async () => {
+test('an invalid line is reported, with the count of records written before it', async () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['hello', /line 2: .*not valid JSON/],
     ['["a"]', /line 2: the line is not an object/],
@@ -155,14 +155,14 @@ test('the status names the nodes and counts the partitions', async () => {
   assert.equal(partitions.offline, 0);
 });
 
-test('the doctor walks to every broker, and tells a controller from one', async () => {
+test('doctor checks every broker, and distinguishes a controller from a broker', async () => {
   assert.match(await output(['doctor']), /Clients on this machine can connect\.\n$/);
   const controller = await millrace(['doctor', `127.0.0.1:${node.controllerPort}`]);
   assert.equal(controller.code, 1);
   assert.match(controller.stdout, /is a controller's listener/);
 });
 
-test('what cannot be done is said in a line', async () => {
+test('errors are reported in one line', async () => {
   const refused: readonly (readonly [string[], RegExp])[] = [
     [['topic', 'create', 'bad name'], /^topic bad name: INVALID_TOPIC_EXCEPTION: [^\n]+\n$/],
     [
@@ -194,7 +194,7 @@ test('a setting that the broker does not know is kept with a warning', async () 
   assert.deepEqual([unset.code, unset.stderr], [0, '']);
 });
 
-test('a broker that does not listen is waited for, which is said at once', async () => {
+test('the command waits for a broker that is not listening, and says so immediately', async () => {
   const server = `127.0.0.1:${await freePort()}`;
   const { code, stdout, stderr } = await runOurs(run, ['topic', 'list', '--server', server, '--wait', '1']);
   assert.deepEqual([code, stdout], [1, '']);
@@ -204,7 +204,7 @@ test('a broker that does not listen is waited for, which is said at once', async
   assert.match(advice!, /`millrace doctor 127\.0\.0\.1:\d+` diagnoses the cause/);
 });
 
-test('bin/millrace.js knows every command as such, and starts nodes for all other words', async () => {
+test('bin/millrace.js recognizes every command, and starts a node for any other argument', async () => {
   const fish = await output(['completion', 'fish']);
   const [, names] = /__fish_use_subcommand' -f -a '([^']+)'/.exec(fish)!;
   for (const name of names!.split(' ')) assert.ok(name === 'start' || commandWords.has(name), name);

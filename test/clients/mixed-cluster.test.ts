@@ -25,7 +25,7 @@ async function consume(bootstrap: string, topic: string): Promise<string> {
   return stdout;
 }
 
-/** Every broker makes a topic, and writes to it; all brokers have it. */
+/** Creates and writes to a topic through each broker, and checks that all brokers have it. */
 async function everyBrokerServes(cluster: TestCluster, ids: readonly number[], replicas: number): Promise<void> {
   for (const id of ids) {
     const name = `made-by-${id}`;
@@ -67,7 +67,7 @@ for (const [controller, broker, release] of pairs) {
 }
 
 /** With the newest release: ./mixed-nodes.test.ts */
-test('a quorum with two nodes of the previous release: every broker serves, and does when the active controller has died', async (t) => {
+test('in a quorum with two nodes of the previous release, every broker serves before and after a controller failover', async (t) => {
   const release = 'previous';
   if (!peersAreThere(t, release)) return;
   const properties = { 'min.insync.replicas': '2' };

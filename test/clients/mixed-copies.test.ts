@@ -45,7 +45,7 @@ for (const [clients, flags] of [
   ['whose epoch rises', []],
   ['that keep their epoch', ['--feature', 'transaction.version=0']],
 ] as const) {
-  test(`brokers of Apache Kafka and ours coordinate transactions with partitions of both, for producers ${clients}`, async (t) => {
+  test(`Apache Kafka and Millrace brokers coordinate transactions across both, for producers ${clients}`, async (t) => {
     if (!requireApacheKafka(t)) return;
     const members = [
       { id: apache, of: 'apache', roles: 'broker,controller', properties },

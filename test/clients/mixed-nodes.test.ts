@@ -1,6 +1,6 @@
 /**
- * Clusters of our nodes and Apache Kafka's: each leads the quorum and partitions, follows, ends, and comes back with the
- * same topics and the same logs.
+ * Mixed clusters of Millrace and Apache Kafka. Each node leads the quorum and partitions, follows, stops, and returns
+ * with the same topics and logs.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -39,7 +39,7 @@ async function allInSync(nodes: Nodes): Promise<void> {
   }, 'all are in sync');
 }
 
-/** Raised above what is in sync it makes eligible leaders of those who leave (KIP-966); a change forgets them. */
+/** A value above the ISR size puts departing replicas in the ELR (KIP-966). Any change clears the ELR. */
 async function setMinInsync({ place }: ClusterNode, value: string): Promise<void> {
   await eventually(async () => {
     const wire = await TestConnection.connect(place.port);
@@ -51,7 +51,7 @@ async function setMinInsync({ place }: ClusterNode, value: string): Promise<void
   }, `min.insync.replicas is ${value}`);
 }
 
-/** Writes so many values to each partition, and waits for all of them to be acknowledged by all replicas in sync. */
+/** Produces `count` values to each partition with acks=all. */
 async function produce(nodes: Nodes, name: string, count: number): Promise<string[]> {
   const written: string[] = [];
   for (let partition = 0; partition < partitions; partition++) {
@@ -72,7 +72,7 @@ async function consume(nodes: Nodes): Promise<string[]> {
   return stdout.split('\n').filter((line) => line !== '');
 }
 
-/** By each of the nodes, and all others know them. */
+/** Creates a topic through each node, and waits until all nodes know it. */
 async function makeTopics(nodes: Nodes, prefix: string): Promise<string[]> {
   const names = placesOf(nodes).map(({ id }) => `${prefix}-by-${id}`);
   for (const [at, { port }] of placesOf(nodes).entries()) {
@@ -91,7 +91,7 @@ async function knowTopics(nodes: Nodes, names: readonly string[]): Promise<void>
   }
 }
 
-/** Starts them, the first so early that it leads the quorum: Java may take longer than the others' timeouts. */
+/** Starts the first node early so that it leads the quorum, because Java's startup may exceed the others' timeouts. */
 async function startFirst(t: TestContext, [first, ...others]: Nodes): Promise<void> {
   t.after(() => Promise.all([first, ...others].map((node) => node.end())));
   const starting = first.start();
@@ -111,14 +111,14 @@ async function spreadLeaders(nodes: Nodes): Promise<void> {
   await allInSync(nodes);
   await eventually(async () => {
     if (new Set((await described(nodes[0])).map(({ leader }) => leader)).size === 3) return true;
-    // On a busy machine a session may have been over meanwhile: whoever lost a leadership takes it again.
+    // On a busy machine a session may have expired, so restore the preferred leaders.
     const all = { electionType: 0, topicPartitions: null, timeoutMs: 5000 };
     await callOnce(nodes[0].place.port, apiKey.ElectLeaders, 2, all);
     return false;
   }, 'each node leads a partition');
 }
 
-/** One ends; the others lead and go on, and it comes back and takes what it missed. */
+/** Stops one node, checks that the others take over, and then lets it restart and catch up. */
 async function outlive(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>): Promise<string[]> {
   const { id } = gone.place;
   const before = await leaderOf(placesOf(nodes));
@@ -150,9 +150,9 @@ async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
   await makeTopics(nodes, 'first');
   await spreadLeaders(nodes);
   const written: string[] = [];
-  // Whichever broker a client begins with.
+  // Use each broker as the bootstrap server.
   for (const node of nodes) written.push(...(await produce([node], `first-${node.place.id}`, 100)));
-  // Whoever leads the quorum ends, as long as there is one that has not ended yet. The second is stopped in order.
+  // Stop each node once, preferring the current quorum leader. The second one shuts down cleanly.
   for (const left = [...nodes]; left.length > 0; ) {
     const { leaderId } = await leaderOf(placesOf(nodes));
     const at = Math.max(
@@ -165,7 +165,7 @@ async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
   written.push(...(await produce(nodes, 'last', 50)));
   written.sort();
   for (const node of nodes) assert.deepEqual((await consume([node])).sort(), written);
-  // Who was out of sync when the last records were acknowledged has them soon.
+  // A replica that was out of sync at the last acknowledgement catches up soon.
   const logOf = ({ directory }: ClusterNode, partition: number): Buffer =>
     readFileSync(join(directory, `${topic}-${partition}`, '00000000000000000000.log'));
   for (let partition = 0; partition < partitions; partition++) {
@@ -182,14 +182,14 @@ const properties = {
   // Values are read in the order of their partitions' files: one segment each.
   'log.segment.bytes': '104857600',
 };
-/** Who waits so long before it stands for election leaves that to others. */
+/** A node with these timeouts leaves elections to the others. */
 const longTimeouts = {
   ...properties,
   'controller.quorum.election.timeout.ms': '15000',
   'controller.quorum.fetch.timeout.ms': '6000',
 };
 
-test('one of ours and two of Apache Kafka: each leads, follows, ends, and comes back with the same logs', async (t) => {
+test('one Millrace and two Apache Kafka nodes each lead, follow, stop and return with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const places = await freePlaces(3);
   await scenario(t, [
@@ -199,7 +199,7 @@ test('one of ours and two of Apache Kafka: each leads, follows, ends, and comes 
   ]);
 });
 
-test('one of Apache Kafka and two of ours: the same', async (t) => {
+test('one Apache Kafka and two Millrace nodes each lead, follow, stop and return with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const places = await freePlaces(3);
   await scenario(t, [

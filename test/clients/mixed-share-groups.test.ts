@@ -94,7 +94,7 @@ async function lead(client: NodeClient, name: string, replicas: readonly number[
   });
 }
 
-test('each kind of broker uses the share coordinator of the other, and goes on with its records', async (t) => {
+test("each kind of broker uses the other's share coordinator, and takes over its state", async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = {
     'group.share.session.timeout.ms': '600000',

@@ -48,7 +48,7 @@ async function readAfterStart(topic: TieredTopic, first: number): Promise<number
   return errors;
 }
 
-/** Each record is what our codec makes of it, and stands where our partitioner puts it. Returns who wrote them. */
+/** Checks each record against our codec and partitioner, and returns the writers. */
 async function compareRecords(client: Client): Promise<Set<string>> {
   const ends = await client.admin.offsets(
     [0, 1, 2].map((partition) => ({ topic: remoteMetadataTopic, partition, at: 'latest' })),
@@ -117,7 +117,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   assert.deepEqual([...(await compareRecords(client))].sort(), all);
   if (!isLongRun) return;
 
-  // What Millrace does to keep the topic small: it writes the segments again, and deletes the records before.
+  // Like Millrace's own cleanup of this topic: rewrite the segments' records, and delete the earlier ones.
   const segments = await topic.segments();
   const home = { topic: remoteMetadataTopic, partition: records.metadataPartitionOf(segments[0], 3) };
   const [{ offset }] = await client.admin.offsets([{ ...home, at: 'latest' }]);

@@ -24,7 +24,7 @@ async function createOn(port: number, topic: string, broker: number): Promise<vo
   await eventually(() => isTopicMade(port, topic, 1, { replicas: [[broker]] }), topic);
 }
 
-test('a transaction that an Apache Kafka broker coordinates ends, also with a partition that ours leads', async (t) => {
+test('a transaction coordinated by Apache Kafka completes on a partition that Millrace leads', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cluster = await TestCluster.start(
     [

@@ -1,4 +1,4 @@
-/** Voters in the log (KIP-853) of quorums of our nodes and Apache Kafka's: either adds the other, and is voted out. */
+/** Dynamic quorums (KIP-853) in which Millrace and Apache Kafka nodes add and remove each other. */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { run as metadataQuorum } from '../../cli/kafka/kafka-metadata-quorum.ts';
@@ -16,14 +16,14 @@ type Three<T> = readonly [T, T, T];
 const tools = new ApacheTools();
 after(() => tools.close());
 
-/** Formatted, the first as a quorum alone and the others to join it, and not yet started. */
+/** Formats the first node as a standalone quorum and the others to join it, without starting them. */
 async function makeNodes(
   t: TestContext,
   programs: Three<Program>,
   more: Readonly<Record<string, string>> = {},
 ): Promise<Three<ClusterNode>> {
   const places = await freePlaces(3);
-  // Who leads does so until it is voted out: nobody gives it up for being slow.
+  // The long timeout keeps a slow leader in place until it is removed.
   const properties = { 'controller.quorum.fetch.timeout.ms': '6000', ...more };
   const nodes = places.map(
     (place, at) => new ClusterNode(place, places, { of: programs[at], hasVotersInLog: true, properties }),
@@ -35,7 +35,7 @@ async function makeNodes(
 
 const toJoin = '--no-initial-controllers';
 
-/** The first is a quorum alone; the others join it, and it is voted out. */
+/** The first node starts as a standalone quorum. The others join, and then the first is removed. */
 async function scenario(t: TestContext, programs: Three<Program>): Promise<void> {
   const members = await makeNodes(t, programs);
   const places = members.map(({ place }) => place);
@@ -72,17 +72,17 @@ async function scenario(t: TestContext, programs: Three<Program>): Promise<void>
   }
 }
 
-test('a quorum of one node of Apache Kafka takes one of ours and one of its own, and votes itself out', async (t) => {
+test('a standalone Apache Kafka controller adds a Millrace and an Apache Kafka voter, and removes itself', async (t) => {
   if (!requireApacheKafka(t)) return;
   await scenario(t, ['apache', 'millrace', 'apache']);
 });
 
-test('a quorum of one node of ours takes two of Apache Kafka, and votes itself out', async (t) => {
+test('a standalone Millrace controller adds two Apache Kafka voters, and removes itself', async (t) => {
   if (!requireApacheKafka(t)) return;
   await scenario(t, ['millrace', 'apache', 'apache']);
 });
 
-/** The others join the first by themselves, and the second does so again after it has lost its disk. */
+/** The others auto-join the first node, and the second rejoins after losing its disk. */
 async function joinByThemselves(t: TestContext, programs: Three<Program>): Promise<void> {
   const members = await makeNodes(t, programs, { 'controller.quorum.auto.join.enable': 'true' });
   const [first, second, third] = members;
@@ -104,12 +104,12 @@ async function joinByThemselves(t: TestContext, programs: Three<Program>): Promi
   assert.equal((await leaderOf(members.map(({ place }) => place))).ends.size, 3);
 }
 
-test('controllers that join by themselves do so at Apache Kafka, and again after they lost their disk', async (t) => {
+test('controllers auto-join an Apache Kafka quorum, and rejoin after losing their disk', async (t) => {
   if (!requireApacheKafka(t)) return;
   await joinByThemselves(t, ['apache', 'millrace', 'millrace']);
 });
 
-test("Apache Kafka's controllers do the same at ours", async (t) => {
+test('Apache Kafka controllers auto-join a Millrace quorum, and rejoin after losing their disk', async (t) => {
   if (!requireApacheKafka(t)) return;
   await joinByThemselves(t, ['millrace', 'apache', 'millrace']);
 });

@@ -1,4 +1,7 @@
-/** Moves between log directories: Apache Kafka's responses and tools, and moves that one begins and the other ends. */
+/**
+ * Log directory moves: comparisons with Apache Kafka, its tools, and moves that one broker starts and the other
+ * finishes.
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +19,7 @@ after(() => tools.close());
 
 const throttle = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
-/** Two log directories, and one for the metadata log, whoever uses them. */
+/** Two log directories and a metadata directory, for either kind of broker. */
 function propertiesIn(t: TestContext): { directories: [string, string]; properties: Record<string, string> } {
   const home = tempDirFor(t, 'millrace-moves-');
   const directories: [string, string] = [join(home, 'a'), join(home, 'b')];
@@ -36,7 +39,7 @@ async function errors(client: NodeClient, path: string): Promise<number[]> {
   await client.createTopic(long);
   const cordon = async (paths: string): Promise<void> => {
     assert.equal(await client.setBrokerConfig('cordoned.log.dirs', paths, '1'), 0);
-    // A broker acts on what the controller has decided when it hears of it.
+    // The broker applies the controller's decision asynchronously.
     const isKnown = async () => (await client.logDirs()).some(({ isCordoned }) => isCordoned) === (paths !== '');
     await until(isKnown, `cordoned: ${paths}`);
   };
@@ -82,7 +85,7 @@ async function startOurs(t: TestContext, properties: Record<string, string>): Pr
   return [node, await NodeClient.connect(node.port, t)];
 }
 
-test('what Apache Kafka refuses is refused alike, and a move that it began goes on here, and is its own again', async (t) => {
+test("invalid moves get Apache Kafka's errors, and a move that it began is finished here and stays readable there", async (t) => {
   if (!requireApacheKafka(t)) return;
   const { directories, properties } = propertiesIn(t);
   const apache = await startApacheKafka({ properties });
@@ -108,7 +111,7 @@ test('what Apache Kafka refuses is refused alike, and a move that it began goes 
   await isMovedTo(ours, to);
   assert.equal((await ours.read('t')).length, 600);
   await fill(ours, 't', 5);
-  // And back again, by us alone.
+  // Move the log back using only Millrace.
   assert.deepEqual(await ours.moveLogs(from, 't', [0]), [0]);
   await isMovedTo(ours, from);
   await node.stop();
@@ -116,7 +119,7 @@ test('what Apache Kafka refuses is refused alike, and a move that it began goes 
   const again = await startApacheKafka({ properties, format: false });
   t.after(() => again.kill());
   const theirs = await NodeClient.connect(again.port, t);
-  // It takes connections a moment before it knows what it leads.
+  // Apache Kafka accepts connections shortly before it knows its leaderships.
   await until(async () => (await theirs.fetchError('t', 0)) === 0, 'Apache Kafka leads the partition');
   assert.equal((await theirs.read('t')).length, 650);
   assert.equal((await theirs.placeOf('t', 0)).current, from);

@@ -60,7 +60,7 @@ async function end(client: Client, transactionalId: string, identity: Identity, 
   assert.equal(response.errorCode, 0, transactionalId);
 }
 
-/** A transaction of each fate. The one that stays open is the oldest. */
+/** Runs one transaction with each outcome. The one that stays open is the oldest. */
 async function transact(client: Client, by: string, offset: number): Promise<Identity> {
   const open = await begin(client, 'open', `${by}: open`, offset + 2);
   await end(client, 'kept', await begin(client, 'kept', `${by}: committed`, offset), true);
@@ -83,7 +83,7 @@ async function offsets(client: Client): Promise<(number | 'unstable')[]> {
   );
 }
 
-/** Once the coordinator has read them. */
+/** The transaction states, once the coordinator has loaded them. */
 async function states(client: Client): Promise<Record<string, string>> {
   let found: Record<string, string> = {};
   await until(async () => {
@@ -94,7 +94,7 @@ async function states(client: Client): Promise<Record<string, string>> {
   return found;
 }
 
-test('transactions go on where the data directory goes, from Apache Kafka to Millrace and back', async (t) => {
+test('transactions survive moving the data directory from Apache Kafka to Millrace and back', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
   const left = { open: 'Ongoing', kept: 'CompleteCommit', lost: 'CompleteAbort' };

@@ -1,4 +1,7 @@
-/** `millrace balance` and `node` where the first month does not lead: Apache Kafka's brokers, voters that leave, supervisors. */
+/**
+ * Cases of `millrace balance` and `node` that the tutorial omits: Apache Kafka brokers, departing voters and
+ * supervisors.
+ */
 
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
@@ -123,7 +126,7 @@ test('under a supervisor, voters restart in turn, are replaced, and leave dead o
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
-  // The short form leaves the rolling restart to first-month.test.ts.
+  // The short form leaves the rolling restart to tutorial.test.ts.
   if (isLongRun) {
     const active = (await describeMembers((key, request) => client.call(key, request))).find(
       ({ role }) => role === 'active',

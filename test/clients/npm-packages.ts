@@ -16,7 +16,7 @@ export function packageFolder(name: string, version: string): string {
     const args = ['install', '--ignore-scripts', '--no-audit', '--no-fund', `${name}@${version}`];
     const done = spawnSync('npm', args, { cwd: partial, encoding: 'utf8', timeout: installTimeoutMs });
     if (done.status !== 0) throw new Error(`npm could not install ${name}: ${done.stderr}`);
-    // Another process may have been as quick.
+    // Another process may have installed it in the meantime.
     if (!existsSync(folder)) renameSync(partial, folder);
     return folder;
   } finally {

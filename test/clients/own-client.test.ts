@@ -1,4 +1,4 @@
-/** The client of this repository, at a broker of ours and at Apache Kafka's. */
+/** Millrace's own client against Millrace and Apache Kafka. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';

@@ -1,4 +1,4 @@
-/** What `npm pack` makes, and the repository's URL, installed in an empty folder. */
+/** Installs the output of `npm pack`, and the repository URL, in an empty folder. */
 
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -119,7 +119,7 @@ function installedBy(node: string): Installation {
 }
 
 describe('the packed file', () => {
-  test('is not made where it would hold no program: before `npm ci`', () => {
+  test('cannot be built before `npm ci`, when it would contain no program', () => {
     const copy = copySources();
     const { status, stderr } = spawnSync('npm', ['pack'], { cwd: copy, encoding: 'utf8' });
     assert.notEqual(status, 0);
@@ -129,7 +129,7 @@ describe('the packed file', () => {
   });
 
   for (const major of Object.keys(nodeReleases).map(Number) as (keyof typeof nodeReleases)[]) {
-    test(`is a broker and a broker for tests on Node ${major}, installed without a compiler`, async () => {
+    test(`runs standalone and embedded on Node ${major}, installed without a compiler`, async () => {
       const installation = installedBy(nodeRelease(major));
       await serve(installation);
       embed(installation);
@@ -156,7 +156,7 @@ describe('the packed file', () => {
     assert.match(fleet.stdout, /^Fleet at 200 records[\s\S]*^ {2}p99 \(ms\) .*× +inconclusive$/m);
   });
 
-  test('is small, holds no sources, and brings types for both sorts of modules', () => {
+  test('is small, has no sources, and includes types for ESM and CommonJS', () => {
     const { directory } = installedBy(process.execPath);
     const files = globSync('node_modules/**/*', { cwd: directory });
     const bytes = files.reduce((sum, file) => sum + statSync(join(directory, file)).size, 0);

@@ -1,4 +1,4 @@
-/** Partition directories held against Apache Kafka: its tools read ours, we read its, and a broker goes on with ours. */
+/** Partition directories are compatible with Apache Kafka's tools and brokers in both directions. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -98,7 +98,7 @@ function checkpointOf(root: string, name: string): CheckpointedOffset[] {
   return entries;
 }
 
-test("we go on with Apache Kafka's directory, and it with ours", async (t) => {
+test("Millrace and Apache Kafka continue each other's partition directories", async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = tempDirFor(t);
   const broker = await startApacheKafka({ logDirectory: root });

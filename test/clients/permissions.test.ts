@@ -1,4 +1,4 @@
-/** Acls that Apache Kafka wrote also apply here, to users that authenticate, and after a restart. */
+/** ACLs that Apache Kafka wrote apply to authenticated users on Millrace, even after a restart. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

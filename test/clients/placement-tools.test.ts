@@ -1,4 +1,4 @@
-/** Apache Kafka's tools that place replicas and elect leaders, where a broker that they need is away. */
+/** Apache Kafka's reassignment and election tools while a broker that they need is down. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -70,7 +70,7 @@ interface Plan {
   readonly partitions: readonly { readonly partition: number; readonly replicas: readonly number[] }[];
 }
 
-test('kafka-reassign-partitions proposes a move, makes it, and cancels one that cannot come to its end', async (t) => {
+test('kafka-reassign-partitions proposes and executes a move, and cancels one that cannot finish', async (t) => {
   if (!requireApacheKafka(t)) return;
   await run(tool.topics, '--create', '--topic', 'moved', '--replica-assignment', '1:2,2:1');
   await run(tool.topics, '--create', '--topic', 'stuck', '--replica-assignment', '1:2');
@@ -102,7 +102,7 @@ test('kafka-reassign-partitions proposes a move, makes it, and cancels one that 
     /moved-0 is completed[\s\S]*moved-1 is completed/,
   );
 
-  // What moves to a broker that is away waits for it. The tool asks for no such move, but other clients may.
+  // A move to a dead broker waits for it. The tool refuses such a move, but other clients may request it.
   await cluster.node(3).kill();
   const away = [{ partitionIndex: 0, replicas: [2, 3] }];
   const asked = { timeoutMs: 30_000, topics: [{ name: 'stuck', partitions: away }] };
@@ -122,7 +122,7 @@ test('kafka-reassign-partitions proposes a move, makes it, and cancels one that 
     /Successfully cancelled .* for: stuck-0/,
   );
   assert.match(await run(tool.reassignPartitions, '--list'), /No partition reassignments found/);
-  // It is on the brokers that it was on, in the order that the move had given them.
+  // Cancelling restores the original brokers, but keeps the replica order of the reassignment.
   await untilPlaced('stuck', { leader: '1', replicas: '2,1', isr: '1,2' });
   await cluster.node(3).start();
 });

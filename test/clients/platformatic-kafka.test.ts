@@ -32,7 +32,7 @@ const numbered = (count: number, prefix: string): string[] => Array.from({ lengt
 
 const node = await startMillrace({}, { after });
 
-test('@platformatic/kafka administrates topics, partitions, configs and records', async (t) => {
+test('@platformatic/kafka manages topics, partitions, configs and records', async (t) => {
   const admin = new Admin({ clientId: 'test', bootstrapBrokers: [node.bootstrap], retries: 1, ...longTimeouts });
   t.after(() => admin.close());
   const configs = [{ name: 'retention.ms', value: '5000000' }];
@@ -76,7 +76,7 @@ test('@platformatic/kafka administrates topics, partitions, configs and records'
   assert.deepEqual(await admin.listTopics(), []);
 });
 
-test('@platformatic/kafka produces with every acknowledgement and compression', async (t) => {
+test('@platformatic/kafka produces with every acks setting and codec', async (t) => {
   const producer = producerOf(t, node);
   const algorithms: CompressionAlgorithmValue[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
   const sent: string[] = [];

@@ -9,7 +9,7 @@ import { runCommand } from '../support/nodes/run-command.ts';
 
 const env = { MILLRACE_PORTABLE: '1' };
 
-/** A share of the other tests, which must pass in this mode too. */
+/** A subset of the other tests, which must also pass in this mode. */
 const share = [
   'clients/kafkajs.test.ts',
   'clients/cluster.test.ts',
@@ -19,14 +19,14 @@ const share = [
 ].map((file) => resolve(import.meta.dirname, '..', file));
 
 test('clients, clusters and disks work in the portable mode', async () => {
-  // With this variable the runner would take itself for a test of another run, and run nothing.
+  // With this variable, the runner would treat itself as a child of another run, and run nothing.
   const runner = ['-u', 'NODE_TEST_CONTEXT', process.execPath, '--test', '--test-concurrency=2'];
   const run = await runCommand('env', [...runner, ...share], { env });
   assert.equal(run.code, 0, run.stdout);
   assert.match(run.stdout, /pass [1-9]\d/);
 });
 
-test('one thread accepts connections and passes on more than its share, also when they come one by one', async (t) => {
+test('one thread accepts connections and hands over any beyond its share, even if they arrive one by one', async (t) => {
   const node = await startMillrace({ env }, t);
   const connections: TestConnection[] = [];
   for (let count = 0; count < 8; count++) {

@@ -14,7 +14,7 @@ export class PrivateNetwork {
     this.t = t;
   }
 
-  /** @param hosts their numbers, which end their addresses. */
+  /** @param hosts the last octet of each host's address. */
   static async make(t: Ending, hosts: readonly number[]): Promise<PrivateNetwork> {
     const network = new PrivateNetwork(t);
     await network.add(switchNumber, ['ip link add name eth0 type bridge']);
@@ -32,7 +32,7 @@ export class PrivateNetwork {
     return `192.0.2.${host}`;
   }
 
-  /** The words before a command that is to run on the host. */
+  /** The command prefix that runs a command on the host. */
   on(host: number): string[] {
     return ['nsenter', `--net=/proc/${this.pids.get(host)}/ns/net`];
   }

@@ -28,7 +28,7 @@ test('ProducerPerformance: acks 0, 1 and all, idempotent, each compression; noth
       ...['--command-property', ...properties, 'batch.size=65536', 'linger.ms=5'],
     ]);
     assert.match(said, new RegExp(`${recordCount} records sent`), topic);
-    // With acks=0 the tool ends before all that it sent has come.
+    // With acks=0, the tool may exit before all its records have arrived.
     await until(async () => {
       const offsets = await tools.output(tool.getOffsets, ['--bootstrap-server', node.bootstrap, '--topic', topic]);
       const ends = [...offsets.matchAll(/:(\d+)$/gm)].map(([, end]) => Number(end));

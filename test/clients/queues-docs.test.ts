@@ -78,7 +78,7 @@ test('a newcomer gets from a topic to a queue with retries and dead letters', as
   const values = (await broker.read('mails', { count: 5 })).map(({ value }) => value);
   assert.deepEqual(values.slice(3), ['{"to":"nobody"}', '{"to":"full@example.com"}']);
 
-  await t.test('the worker in Java gets what was sent back', async (java) => {
+  await t.test('the Java worker gets the replayed records', async (java) => {
     if (!requireApacheKafka(java)) return;
     const args = [...javaFlags(), '-cp', apacheKafkaClasspath()!, save('Worker.java', 'java')];
     const { lines } = await work('java', args, hasLetters(2));

@@ -45,14 +45,14 @@ async function addPartitions(client: Client, identity: Pick<InitProducerIdRespon
   assert.equal((await client.call(apiKey.AddOffsetsToTxn, offsets, options)).errorCode, 0);
 }
 
-/** The newest versions that clients send whose epoch rises with each transaction, and of those that keep it. */
+/** The latest API versions for clients that bump their epoch per transaction, and for those that keep it. */
 const versions = {
   rising: { produce: 12, offsets: 5, end: 5 },
   kept: { produce: 11, offsets: 4, end: 4 },
 } as const;
 
 for (const [epoch, version] of Object.entries(versions)) {
-  test(`the first batch and offsets of a transaction are taken, however soon it follows the one before (epoch: ${epoch})`, async (t) => {
+  test(`a transaction's first batch and offsets are accepted immediately after the previous one (epoch: ${epoch})`, async (t) => {
     const node = await startMillrace({ properties }, t);
     await using client = await connect({ bootstrap: node.bootstrap });
     await client.admin.createTopic({ name, partitions: 1 });
@@ -92,7 +92,7 @@ for (const [epoch, version] of Object.entries(versions)) {
   });
 }
 
-test("Java's producer uses up its epochs and goes on under another producer id, however soon its transactions follow", async (t) => {
+test("Java's producer exhausts its epochs in back-to-back transactions, and continues with a new producer ID", async (t) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({ properties }, t);
   await storeEpochs(node.bootstrap, { java: lastEpoch - 30 });

@@ -66,7 +66,7 @@ const votes: readonly Case[] = [
   ['a vote that names no voter', apiKey.Vote, 2, () => ({ topics: named(preVote) })],
 ];
 
-/** A second leader of one epoch is not among them: Apache Kafka's process ends with that. */
+/** A second leader in the same epoch is not tested, because it makes Apache Kafka exit. */
 const epochs: readonly Case[] = [
   [
     'a beginning of another cluster',
@@ -169,7 +169,7 @@ const listeners = [{ name: 'CONTROLLER', host: '127.0.0.1', port: 1 }];
 const addition = { timeoutMs: 1000, voterId: 7, voterDirectoryId: stranger, listeners };
 const range = { kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 }, listeners };
 
-/** What no voter may be recorded with: nobody could reach it, or it would not know what is in force. */
+/** Invalid voter updates, which would leave the voter unreachable or without support for the current version. */
 const brokenNews: readonly (readonly [what: string, news: object])[] = [
   ['without a directory', { voterDirectoryId: zeroUuid }],
   ['that is nowhere', { listeners: [] }],
@@ -264,7 +264,7 @@ async function respondsTo(port: number, directory: string, cases: readonly Case[
   return found;
 }
 
-test('a quorum of one responds as that of Apache Kafka does', async (t) => {
+test("a single-node quorum responds like Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const apache = await startApacheKafka({ heapMb: 256 });
   t.after(() => apache.stop());
@@ -275,8 +275,8 @@ test('a quorum of one responds as that of Apache Kafka does', async (t) => {
   assert.deepEqual(Object.fromEntries(actual), Object.fromEntries(expected));
 });
 
-/** Apache Kafka responds to each of these with UNKNOWN_SERVER_ERROR: it means other codes, and fails to write them. */
-test('a snapshot that cannot be had is refused with the code that says why', async (t) => {
+/** Apache Kafka returns UNKNOWN_SERVER_ERROR for all of these, because it fails to encode the intended errors. */
+test('an unavailable snapshot is rejected with a specific error code', async (t) => {
   const ours = await startMillrace({}, t);
   const found = await respondsTo(ours.controllerPort, ours.directory, snapshots);
   assert.deepEqual(

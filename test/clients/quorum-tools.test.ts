@@ -1,4 +1,4 @@
-/** Voters that come and go: Apache Kafka's own tool against our quorum, and controllers that join by themselves. */
+/** Adding and removing voters, with Apache Kafka's tool and by auto-join. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -16,7 +16,7 @@ import { eventually } from '../support/nodes/until.ts';
 const tools = new ApacheTools();
 after(() => tools.close());
 
-/** Voters are in the log. The first is the only one, until others join it. */
+/** Starts a dynamic quorum in which the first node is the only initial voter. */
 async function startDynamic(
   t: { after(run: () => Promise<void>): void },
   joining: Readonly<Record<string, string>>,
@@ -42,7 +42,7 @@ async function run(args: readonly string[]): Promise<string> {
 
 test('kafka-metadata-quorum describes our quorum, and adds and removes its controllers', async (t) => {
   if (!requireApacheKafka(t)) return;
-  // Who leads does so until it is told to go: nobody gives it up for being slow.
+  // The long timeout keeps a slow leader in place until it is removed.
   const nodes = await startDynamic(t, {}, { 'controller.quorum.fetch.timeout.ms': '20000' });
   const [first, second, third] = nodes as [ClusterNode, ClusterNode, ClusterNode];
   const bootstrap = ['--bootstrap-server', first.running.bootstrap];
@@ -63,7 +63,7 @@ test('kafka-metadata-quorum describes our quorum, and adds and removes its contr
   assert.notEqual(again.code, 0);
   assert.match(again.stdout + again.stderr, /DuplicateVoterException/);
 
-  // The leader is voted out: another leads, and the removed one observes.
+  // Remove the leader. Another node takes over, and the removed one becomes an observer.
   const removed = ['--controller-id', '1', '--controller-directory-id', first.directoryId];
   const where = ['--bootstrap-controller', `127.0.0.1:${second.place.controllerPort}`];
   const removal = await runOurs(metadataQuorum, [...where, 'remove-controller', ...removed]);
@@ -77,19 +77,18 @@ test('kafka-metadata-quorum describes our quorum, and adds and removes its contr
   await eventually(() => isTopicMade(first.place.port, 'by-the-removed'), 'a topic');
 });
 
-test('controllers that join by themselves become voters, and the quorum outlives the first', async (t) => {
+test('auto-joining controllers become voters, and the quorum survives the loss of the first', async (t) => {
   const nodes = await startDynamic(t, { 'controller.quorum.auto.join.enable': 'true' });
   const places = nodes.map(({ place }) => place);
   await eventually(async () => ((await leaderOf(places)).ends.size === 3 ? true : null), 'three voters');
-  // The response comes once it is committed, and so is all before it: what made them voters is on more nodes than the
-  // first.
+  // Once the topic is committed, the earlier voter changes are also replicated beyond the first node.
   await eventually(() => isTopicMade(places[0]!.port, 'before'), 'a first topic');
   await nodes[0]!.running.kill();
   await eventually(() => isTopicMade(places[1]!.port, 'after'), 'a topic');
   assert.equal((await describeQuorum(places[1]!.controllerPort).then((view) => view?.leaderId ?? 0)) === 1, false);
 });
 
-test('a controller without a vote names the commands that give it one, and they do', async (t) => {
+test('a non-voting controller logs commands that do make it a voter', async (t) => {
   const nodes = await startDynamic(t, {});
   const places = nodes.map(({ place }) => place);
   const [first, , third] = nodes as [ClusterNode, ClusterNode, ClusterNode];

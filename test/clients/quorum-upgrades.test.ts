@@ -1,4 +1,4 @@
-/** Features that change what a quorum is: configured voters that move into the log, controllers that come to be registered. */
+/** Feature upgrades that affect the quorum: from static to dynamic voters, and controller registration. */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -23,7 +23,7 @@ function upgrade(places: readonly Place[], ...levels: string[]): Promise<ToolRes
   return tools.run(tool.features, [...serversOf(places), 'upgrade', ...levels]);
 }
 
-/** Voters tell a new leader of themselves within a fetch's time-out: until then not all of them are known to support it. */
+/** Retries, because voters may take up to a fetch timeout to report their supported versions to a new leader. */
 async function upgradeQuorum(places: readonly Place[]): Promise<string> {
   return await eventually(async () => {
     const { code, stdout } = await upgrade(places, '--feature', 'kraft.version=1');
@@ -51,7 +51,7 @@ async function registeredControllers({ controllerPort }: Place): Promise<number[
   return response.brokers.map(({ brokerId }) => brokerId).sort();
 }
 
-test('an older cluster is upgraded: its controllers are registered, its voters move into the log, and then come and go', async (t) => {
+test('upgrading an older cluster registers its controllers, makes its quorum dynamic, and allows voter changes', async (t) => {
   if (!requireApacheKafka(t)) return;
   const places = await freePlaces(3);
   const nodes = places.map((place) => new ClusterNode(place, places));
@@ -71,7 +71,7 @@ test('an older cluster is upgraded: its controllers are registered, its voters m
   const down = await tools.run(tool.features, [...serversOf(places), 'downgrade', '--feature', 'kraft.version=0']);
   assert.match(down.stdout + down.stderr, /Can't downgrade the version of this feature\./);
 
-  // What the log says holds after a start, whatever is configured.
+  // After a restart, the log takes precedence over the configuration.
   for (const node of nodes) await node.running.stop();
   await Promise.all(nodes.map((node) => node.start()));
   await everywhere(places, 1);
@@ -88,11 +88,11 @@ test('an older cluster is upgraded: its controllers are registered, its voters m
   await eventually(async () => ((await leaderOf(places)).ends.size === 3 ? true : null), 'three voters');
 });
 
-/** The leader is told of the voters, writes the upgrade, and is stopped; the others know of it and go on. */
+/** The leader learns the voters' versions, writes the upgrade and is stopped. The others continue with the upgrade. */
 async function mixed(t: TestContext, ours: number, leads: 'ours' | 'theirs'): Promise<void> {
   if (!requireApacheKafka(t)) return;
   const places = await freePlaces(3);
-  // Who is to lead stands for election first.
+  // The intended leader gets the shorter election timeout.
   const electionMs = (isOurs: boolean): string => (isOurs === (leads === 'ours') ? '500' : '4000');
   const members = places.map((place, at) => {
     const isOurs = at < ours;
@@ -119,6 +119,6 @@ async function mixed(t: TestContext, ours: number, leads: 'ours' | 'theirs'): Pr
   for (const { port } of places) await eventually(() => isTopicMade(port, `by-${port}`), 'a topic');
 }
 
-test('a leader of ours moves the voters into the log, those of Apache Kafka among them', (t) => mixed(t, 2, 'ours'));
+test('a Millrace leader upgrades a mixed quorum to dynamic voters', (t) => mixed(t, 2, 'ours'));
 
-test("a leader of Apache Kafka's moves the voters into the log, ours among them", (t) => mixed(t, 1, 'theirs'));
+test('an Apache Kafka leader upgrades a mixed quorum to dynamic voters', (t) => mixed(t, 1, 'theirs'));

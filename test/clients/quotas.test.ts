@@ -1,4 +1,4 @@
-/** Quotas of clients: how users set them, and how clients notice them. */
+/** Setting client quotas, and their effect on clients. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -59,7 +59,7 @@ function produce(connection: TestConnection, index: number): Promise<ProduceResp
   return connection.call<ProduceResponse>(apiKey.Produce, 9, { acks: -1, timeoutMs: 30_000, topicData });
 }
 
-test('producers with one client id share their quota over all shards, and wait beyond it', async () => {
+test('producers with one client ID share a quota across shards, and are throttled beyond it', async () => {
   const connections = await Promise.all([0, 1, 2, 3].map(() => TestConnection.connect(node.port)));
   try {
     const free = await Promise.all(connections.map(produce));
@@ -81,7 +81,7 @@ test('producers with one client id share their quota over all shards, and wait b
   }
 });
 
-test('a consumer gets at most its quota at once, and then waits', async () => {
+test('a consumer gets at most its quota at once, and is then throttled', async () => {
   const connection = await TestConnection.connect(node.port);
   const fetch = (): Promise<FetchResponse> =>
     connection.call<FetchResponse>(apiKey.Fetch, 11, {
@@ -105,7 +105,7 @@ test('a consumer gets at most its quota at once, and then waits', async () => {
   }
 });
 
-test('a client whose requests take too much time waits', async () => {
+test('a client that exceeds its request time quota is throttled', async () => {
   const connection = await TestConnection.connect(node.port);
   await set(client, 'request_percentage=0.01');
   try {
@@ -120,7 +120,7 @@ test('a client whose requests take too much time waits', async () => {
   }
 });
 
-test('a client that made many partitions may not make more for a while', async () => {
+test('a client that has created many partitions is throttled', async () => {
   const connection = await TestConnection.connect(node.port);
   await set(client, 'controller_mutation_rate=0.5');
   const create = (name: string, version: number): Promise<CreateTopicsResponse> =>
@@ -147,7 +147,7 @@ test('a client that made many partitions may not make more for a while', async (
   }
 });
 
-test('new connections from one address come one after the other', async () => {
+test('new connections from one address are rate-limited', async () => {
   const ip = ['--entity-type', 'ips', '--entity-name', '127.0.0.1'];
   const onResponse = async (): Promise<number> => {
     const startMs = performance.now();

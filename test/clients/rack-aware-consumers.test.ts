@@ -1,4 +1,4 @@
-/** Consumers that say in which rack they are read from the follower there (KIP-392). */
+/** Consumers with client.rack fetch from the follower in their rack (KIP-392). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -40,7 +40,7 @@ test('kcat and ConsoleConsumer with client.rack read everything from the followe
   const produced = await runKcat(['-b', cluster.bootstrap(1), '-P', '-t', topic, '-X', 'acks=all'], { input });
   assert.equal(produced.code, 0, produced.stderr);
 
-  /** Bytes that consumers had from the leader, and from the follower. */
+  /** The bytes that consumers have fetched from the leader and from the follower. */
   const sent = async (): Promise<number[]> => {
     const pages = await Promise.all(metricsPorts.map(scrape));
     return pages.map((page) => page.sum('kafka_server_brokertopicmetrics_bytesout_total', { topic }));

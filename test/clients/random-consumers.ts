@@ -1,7 +1,4 @@
-/**
- * A random scenario of a group of the consumer protocol. Every node is told the same one, and follows its own
- * responses.
- */
+/** A random consumer protocol scenario. Each node gets the same steps, driven by its own responses. */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
@@ -11,11 +8,11 @@ import { described, Member } from './consumer-group-scenarios.ts';
 
 type Partitions = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
-/** One process after the other has this place in the group, and maybe an instance id. */
+/** A slot in the group that successive processes occupy, optionally with an instance ID. */
 interface Place {
   readonly instanceId: string | null;
   member: Member | null;
-  /** The partitions that it was told last, and those that it has told to have. */
+  /** The partitions last assigned to the member, which it reports as owned. */
   told: Partitions;
 }
 
@@ -63,7 +60,7 @@ export class RandomScenario {
   }
 
   private async join(label: string, place: Place, topics: readonly string[]): Promise<void> {
-    // A further member would have no place after the others.
+    // No position is left that would order another member after the existing ones.
     if (this.joins === tablePlaces) return;
     const id = idAtPlace(`${this.places.indexOf(place)}-${this.joins}`, this.joins++);
     place.member = new Member(this.node, this.group, id);

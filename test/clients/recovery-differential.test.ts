@@ -1,7 +1,7 @@
 /**
- * Partitions that have lost everybody who was in sync or eligible (KIP-966, KIP-704): Apache Kafka's controller and
- * ours bring them back by the same records. All brokers go first, then the controller is restarted: sessions outlast
- * the test, and it would take no other process of a broker before the last one's session is over.
+ * Apache Kafka's controller and ours recover partitions with an empty ISR and ELR using the same records (KIP-966,
+ * KIP-704). The controller is restarted after all brokers have gone, because sessions outlast the test and a live
+ * session blocks a broker's next incarnation.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -39,7 +39,7 @@ class Lost {
     await this.#scenario.describe(this.topic);
   }
 
-  /** Another process of the broker; `clean` if the one before it was stopped in order. */
+  /** Registers a new incarnation of the broker after a clean or unclean shutdown. */
   async register(which: number, how: 'clean' | 'unclean'): Promise<void> {
     await this.#scenario.register(this.ids[which]!, { incarnation: 1, previous: how === 'clean' ? 'last' : 'none' });
     await this.#scenario.describe(this.topic);
@@ -69,7 +69,7 @@ class Lost {
     await this.#scenario.describe(this.topic);
   }
 
-  /** The first of the ISR asks for it. */
+  /** Sends AlterPartition from the first member of the ISR. */
   async alter(epochs: Pick<WantedIsr, 'leaderEpoch' | 'partitionEpoch'>, isr: number[], recovering = false) {
     const ids = isr.map((which) => this.ids[which]!);
     await this.#scenario.alterPartition(ids[0]!, [{ ...epochs, topic: this.topic, isr: ids, recovering }]);
@@ -177,7 +177,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
   },
 };
 
-/** What was told in each recovery, and all records. */
+/** The responses of each recovery, and all metadata records. */
 interface Recovered {
   readonly chapters: ReadonlyMap<string, readonly unknown[]>;
   readonly records: readonly unknown[];
@@ -222,7 +222,7 @@ async function byOurs(t: TestContext): Promise<Recovered> {
   });
 }
 
-test('partitions that nobody is in sync or eligible for come back as by Apache Kafka', async (t) => {
+test('partitions with an empty ISR and ELR recover as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const [theirs, ours] = await Promise.all([byApache(t), byOurs(t)]);
   for (const title of Object.keys(recoveries)) {

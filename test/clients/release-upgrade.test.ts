@@ -1,4 +1,4 @@
-/** A running cluster goes from the features of one release of Apache Kafka to those of another, and back, while it is used. */
+/** A cluster under load upgrades and downgrades between the feature levels of Apache Kafka releases. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -59,7 +59,7 @@ class Released {
     return stdout + stderr;
   }
 
-  /** As every broker says, and every controller. */
+  /** Waits until every broker and controller reports this level. */
   async everywhere(feature: string, level: string): Promise<void> {
     for (const { id } of members) {
       for (const [flag, port] of [
@@ -75,7 +75,7 @@ class Released {
     }
   }
 
-  /** Nothing was lost, and these topics are there besides. */
+  /** Checks that no record was lost, and that these topics exist. */
   async end(...made: readonly string[]): Promise<void> {
     await this.#load.end();
     assert.deepEqual(this.#load.findings(await this.#load.readAll(waitTimeoutMs), []), []);
@@ -84,7 +84,7 @@ class Released {
   }
 }
 
-/** Waits for one that was written after the last change of a feature. */
+/** Waits for a snapshot that was written after the last feature change. */
 async function hasSnapshotOfLevels(directory: string): Promise<void> {
   const changes = (await readMetadataRecords(directory)).filter(({ apiKey }) => apiKey === recordKey.featureLevel);
   const last = changes.at(-1)!.offset;
@@ -94,7 +94,7 @@ async function hasSnapshotOfLevels(directory: string): Promise<void> {
   }, `a snapshot behind ${last}`);
 }
 
-test('kafka-features takes a running cluster from metadata.version 3.9 to 4.4', async (t) => {
+test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4', async (t) => {
   if (!requireApacheKafka(t)) return;
   const released = await Released.start(t, '3.9');
   const { cluster } = released;
@@ -118,7 +118,7 @@ test('kafka-features takes a running cluster from metadata.version 3.9 to 4.4', 
   await released.end('made-at-4.0', 'made-at-4.4');
 });
 
-test('kafka-features takes a running cluster back from 4.2 to 4.0, whose nodes then read log and snapshots', async (t) => {
+test('kafka-features downgrades a running cluster from 4.2 to 4.0, whose nodes can then read the log and snapshots', async (t) => {
   if (!requireApacheKafka(t)) return;
   const released = await Released.start(t, '4.2', { 'metadata.log.max.snapshot.interval.ms': '1000' });
   const { cluster } = released;

@@ -50,7 +50,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   });
   assert.match(await check(''), /: 1 segments.*\nNothing is missing, and there are no orphans/);
 
-  // `millrace remote rebuild` finds in the manifest what the list says.
+  // The manifest must match the listed metadata, because `millrace remote rebuild` relies on it.
   const { brokerId, eventTimestampMs, recordOffset, ...listed } = segment;
   const { topic, topicId, partition, startOffset, segmentId } = segment;
   assert.partialDeepStrictEqual(
@@ -65,7 +65,7 @@ test('The check finds missing objects and orphans, and removes only orphans', as
   await store.copy(other.segment, other.content);
   await writeRemoteEvents(client, [changeEvent({ ...segment, state: segmentState.deleteStarted })]);
   await until(async () => (await readCatalog(client)).of(segment)?.get(segment.segmentId) === undefined);
-  // A deposed leader ends its copy.
+  // A deposed leader finishes its upload.
   await store.copy({ ...segment, leaderEpochs: segment.epochs, sizeBytes: 10 }, other.content);
   assert.match(await check('--repair'), /\nrecent +orders +\S+ +3 /);
   assert.match(await check('--older-than 0', 1), /\norphan +orders +\S+ +3 /);

@@ -53,7 +53,7 @@ function eventuallyIs(expected: readonly string[]): Promise<true> {
   }, expected.join(' | '));
 }
 
-test("Apache's reassignment tool moves replicas, tells of the move, and throttles it", async (t) => {
+test("Apache's reassignment tool moves replicas, lists the move, and throttles it", async (t) => {
   if (!requireApacheKafka(t)) return;
   await eventuallyIs(['0 led by 1 of 1,2 in sync 1,2', '1 led by 2 of 2,3 in sync 2,3']);
   const file = plan('move', [
@@ -72,10 +72,10 @@ test("Apache's reassignment tool moves replicas, tells of the move, and throttle
   await eventuallyIs(['0 led by 3 of 3,2 in sync 2,3', '1 led by 2 of 2,3,1 in sync 1,2,3']);
 });
 
-test("Apache's election tool brings leaderships back to a broker that was away", async (t) => {
+test("Apache's election tool returns leadership to a restarted broker", async (t) => {
   if (!requireApacheKafka(t)) return;
   const { leaderId } = await leaderOf(nodes.map(({ place }) => place));
-  // A broker that leads, and not the controller: its way out is asked of another node.
+  // Pick a partition leader that is not the active controller, so that its controlled shutdown involves another node.
   const away = leaderId === 3 ? 2 : 3;
   const node = nodes[away - 1]!;
   await node.running.stop();

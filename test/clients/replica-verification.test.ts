@@ -38,7 +38,7 @@ class VerificationTool {
     return this.#lines.join('\n');
   }
 
-  /** The next report, from now on, that will do. */
+  /** Waits for the next report that satisfies `isWanted`. */
   async report(what: string, isWanted: (lag: number, offset: number) => boolean): Promise<void> {
     const from = this.#lines.length;
     const seen = () =>
@@ -80,6 +80,6 @@ test('kafka-replica-verification finds replicas equal while they are written, an
   assert.deepEqual(load.findings(await load.readAll(waitTimeoutMs), []), []);
 });
 
-/** The tool reads replicas one after the other, not all at one moment: records come while it does. */
+/** The tool reads replicas sequentially, so records may arrive between its reads. */
 const inFlight = 10;
 const isClose = (lag: number, offset: number): boolean => lag <= inFlight && offset > 0;

@@ -1,4 +1,4 @@
-/** More of the REST proxy, beside the broker of `rest-proxy.test.ts`: what bodies may say, and what becomes of them. */
+/** REST proxy tests for request bodies. They use the broker of `rest-proxy.test.ts`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Broker } from '../../embed/index.ts';
@@ -24,7 +24,7 @@ export interface StartedProxy {
 }
 
 export function testBodies({ broker, root, ask, clusterId, committed }: StartedProxy): void {
-  test('a consumer can be moved before its first read, also to a time, and keeps notes beside its offsets', async () => {
+  test('a consumer can seek to an offset or a time before its first read, and commits metadata with its offsets', async () => {
     const records = `/v3/clusters/${await clusterId()}/topics/moved/records`;
     for (const day of [1, 2, 3]) {
       const timestamp = `2026-01-0${day}T00:00:00Z`;
@@ -65,7 +65,7 @@ export function testBodies({ broker, root, ask, clusterId, committed }: StartedP
 }
 
 function testValues({ broker, root, ask, clusterId }: Omit<StartedProxy, 'committed'>): void {
-  test('values in JSON are written as they came, and others only if nothing is lost', async () => {
+  test('JSON values are written verbatim, and other values only if that is lossless', async () => {
     const value = '{"id":9223372036854775807,"price":1.0,"much":1e400,"name":"Größe"}';
     const body = Buffer.from(`{"records": [{"value": ${value}}]}`, 'latin1');
     const headers = { 'Content-Type': 'application/vnd.kafka.JSON.v2+json; charset=ISO-8859-1' };
@@ -128,7 +128,7 @@ function testConfigs({ root, ask, clusterId }: Pick<StartedProxy, 'root' | 'ask'
     assert.equal((await ask('PUT', `${cluster}/brokers/${id}/configs/nope`, { value: '1' })).status, 404);
   });
 
-  test('version 3 says where a partition ends, and what the caller may do with a topic', async () => {
+  test("version 3 reports a partition's end offset and a topic's authorized operations", async () => {
     const topics = `/v3/clusters/${await clusterId()}/topics`;
     const offsets = (await ask('GET', `${topics}/placed/partitions/1/offset`)).body;
     assert.deepEqual(

@@ -111,7 +111,7 @@ async function committed(consumer: string, topic = 'orders', partition = 1): Pro
 
 test('values with a schema are written in its format, and refused if they do not fit it', async () => {
   const schema = JSON.stringify({ type: 'record', name: 'User', fields: [{ name: 'name', type: 'string' }] });
-  // The first record makes the topic.
+  // The first record creates the topic.
   const written = await ask(
     'POST',
     '/topics/users',
@@ -228,7 +228,7 @@ test('the response to a record is sent before the next record arrives', async ()
   assert.equal((await responses.next()).done, true);
 });
 
-test('a request with a mistake writes nothing', async () => {
+test('an invalid request writes nothing', async () => {
   const path = '/topics/mistaken';
   const cluster = `/v3/clusters/${await clusterId()}`;
   await ask('POST', `${cluster}/topics`, { topic_name: 'mistaken', partitions_count: 1 });
@@ -323,11 +323,11 @@ test('a browser gets records as they arrive, and continues after a lost connecti
   );
 });
 
-test('the client of a caller stays open until the caller has its response, and is closed when nobody uses it', async () => {
+test("a caller's client stays open until its response is sent, and is closed when idle", async () => {
   await using clients = new CallerClients({ bootstrap: broker.address, mechanisms: [] }, { idleMs: 10 });
   const caller = new Caller(null);
   const client = await caller.run(() => clients.client());
-  // Several rounds of the look for idle clients.
+  // Wait for several idle-client checks.
   await sleep(50);
   await client.admin.nodes();
   caller.onResponse();
@@ -364,7 +364,7 @@ function askerOf(client: Client, routesOf: (services: RestServices) => Route[]) 
     );
 }
 
-test('a read of a consumer ends at the limit of bytes, and at that of records, whatever the caller wants', async () => {
+test('a consumer read stops at the byte and record limits, whatever the caller requests', async () => {
   await ask('POST', `/v3/clusters/${await clusterId()}/topics`, { topic_name: 'long', partitions_count: 1 });
   await broker.produce(
     'long',

@@ -19,7 +19,7 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const places = await freePlaces(3);
-  /** One directory a node, whoever runs on it. */
+  /** Each node keeps its directory, whichever program runs on it. */
   const members = places.map((place) => {
     const properties = { 'log.dirs': join(home, `node-${place.id}`), 'offsets.topic.num.partitions': '3' };
     return {

@@ -1,5 +1,5 @@
 /**
- * Runs the steps of docs/operations/security.md that protect an open cluster without a stop, exactly as on the page, under load.
+ * Runs the steps in docs/operations/security.md for securing an open cluster without downtime, verbatim and under load.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

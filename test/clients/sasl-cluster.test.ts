@@ -1,4 +1,4 @@
-/** Brokers and controllers, also of Apache Kafka, authenticate to each other and renew their sessions. */
+/** Millrace and Apache Kafka nodes authenticate to each other and renew their sessions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';

@@ -25,7 +25,7 @@ after(() => client.close().then(() => broker.stop()));
 
 const valuesIn = async (topic: string, count = 0) => (await broker.read(topic, { count })).map(({ value }) => value);
 
-test('delayed records come due in their order, also after a restart', async () => {
+test('delayed records become due in order, even after a restart', async () => {
   await broker.createTopics({ delayed: { configs: { 'millrace.delayed.delivery': true } } });
   const after = (hours: number) => ({ value: `${hours}`, headers: { 'millrace.deliver-after': `${hours * hourMs}` } });
   await broker.produce('delayed', [after(3), after(1)]);
@@ -38,7 +38,7 @@ test('delayed records come due in their order, also after a restart', async () =
   assert.equal(Math.round((broker.clock.now() - Date.now()) / hourMs), 4);
 });
 
-test('retention deletes what has become too old, and nothing younger', async () => {
+test('retention deletes only expired records', async () => {
   await broker.createTopics({
     kept: { configs: { 'retention.ms': 48 * hourMs } },
     gone: { configs: { 'retention.ms': hourMs } },

@@ -42,7 +42,7 @@ async function produce(client: Client, node: number, places: readonly (readonly 
   return codes === undefined ? null : Object.fromEntries(codes);
 }
 
-test('random rules affect the requests and partitions that a model says, on two nodes with two shards', async () => {
+test('random rules affect the requests and partitions that a model predicts, on two nodes with two shards', async () => {
   await using ada = await clientOf('ada');
   await using bob = await clientOf('bob');
   const clients = { ada, bob };
@@ -138,7 +138,7 @@ test('an error reaches a partition that only the fetch session names, and the ot
   }
 });
 
-test('a rule for everything spares replication and the helpers, and outlasts a restart', async () => {
+test('a catch-all rule spares replication and the helpers, and survives a restart', async () => {
   await cluster.createTopics({ spared: { configs: { 'min.insync.replicas': 2 } } });
   using fault = cluster.faults.add({ effect: 'close-connection' });
   await cluster.produce('spared', ['a']);

@@ -66,7 +66,7 @@ test('any group id gets a dead-letter topic, unless the group opts out or the na
   assert.deepEqual(warnings(/group (?!taken)\S.* drops/), []);
 });
 
-test('deployments cost a long job no attempt', async () => {
+test('a deployment does not use up an attempt of a long job', async () => {
   await using queue = await queueFor('deployed');
   await queue.add(1);
   for (let deployment = 0; deployment < 6; deployment++) {

@@ -71,7 +71,7 @@ function runsIn(log: string, wasKilled: boolean): Run[] {
   return runs;
 }
 
-test('the model finds a lost, a doubled and a repeated job', () => {
+test('the model detects a lost, a duplicated and a repeated job', () => {
   const run = (job: number, place: string, isInterrupted = false): Run => {
     return { job, place, startedNs: 0n, outcome: 'returned', isInterrupted };
   };
@@ -133,7 +133,7 @@ test('no job is lost, and none runs twice unless its worker was killed or had lo
     ]),
   ));
 
-test('the same holds with the default configs', (t) => runWithDisturbances(t, new Map()));
+test('no job is lost or needlessly repeated with the default configs', (t) => runWithDisturbances(t, new Map()));
 
 test('with the default configs, only crashing, hung and throwing jobs become dead letters', async (t) => {
   const directory = tempDirFor(t);

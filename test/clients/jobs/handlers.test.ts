@@ -123,7 +123,7 @@ test('the signal aborts when the lock is lost, and the job runs again', async (t
   assert.deepEqual(events, ['run 1', 'lost 0', 'run 2']);
 });
 
-test('closing waits for running jobs, and costs waiting jobs no attempt', async (t) => {
+test('closing waits for running jobs, and does not use up an attempt of waiting ones', async (t) => {
   const queue = await queueFor(t, 'drained');
   await Promise.all(numbers(6).map((number) => queue.add(number)));
   const gate = Promise.withResolvers<void>();
@@ -211,7 +211,7 @@ test('a worker that may not read the topic fails, and says so', async (t) => {
   await assert.rejects(queue.work(() => {}).closed, /TOPIC_AUTHORIZATION_FAILED/);
 });
 
-test('mistakes are errors that name their cause', async (t) => {
+test('invalid usage raises errors that name the cause', async (t) => {
   const queue = await queueFor<unknown>(t, 'mails');
   const brokers = broker.address;
   await assert.rejects(openQueue({ brokers, topic: 'mials' }), /there is no topic mials.*mails/);

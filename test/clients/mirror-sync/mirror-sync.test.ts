@@ -267,7 +267,7 @@ test('a recreated topic keeps its configs and offsets and is fatal, while a dele
   await blockedBy(null);
 });
 
-test('a promotion waits for quiet ends, transactions, pending offsets and members', async () => {
+test('a promotion waits for stable end offsets, transactions, pending offsets and members', async () => {
   await blockedBy(/have not been stable for (600000|1800000) ms/, { quietMs: 600_000 });
   const transaction = { transactionalId: 'app', ...(await openTransaction(east.client, 'app', 'orders')) };
   await blockedBy(/orders-0 has an open transaction at the source, since offset 15/);
@@ -311,7 +311,7 @@ test('the fence needs Alter at the source and is not copied, and a failback adop
   );
 });
 
-test('another cluster is fatal and logged once, and closing does not wait for a source that hangs', async (t) => {
+test('a different source cluster is fatal and logged once, and closing does not wait for a hung source', async (t) => {
   const { mirrors } = await describeMirrors(east.client, (await east.client.admin.nodes())[0]);
   const logger = new MemoryLogger();
   const options = {

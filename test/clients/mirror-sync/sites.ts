@@ -111,7 +111,7 @@ export class Site implements AsyncDisposable {
     return new Site(node, client, `--from 127.0.0.1:${securePort} --source-config ${file} --refresh-interval 100ms`);
   }
 
-  /** Those that are set on the resource itself. */
+  /** The configs that are set on the resource itself. */
   async configs(type: 'topic' | 'group', name: string): Promise<Record<string, string | null>> {
     const [configs] = await describeConfigs(this.client, [{ type: resourceType[type], name }]);
     const own = configs.filter((each) => each.configSource === configSource[type]);

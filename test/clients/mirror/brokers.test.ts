@@ -101,7 +101,7 @@ longTest('mirrored partitions are drained and balanced', async (t) => {
   await millrace.run('mirror promote moving --quiet-period 0s');
 });
 
-/** Of node 1, which is the coordinator. */
+/** Outages of node 1, which is the coordinator. */
 const outages: Record<string, (cluster: Cluster) => unknown> = {
   killed: ({ nodes }) => nodes[0].kill(),
   stopped: ({ nodes }) => nodes[0].stop(),

@@ -1,4 +1,4 @@
-/** A mirror's coordinator and commands beside the other features. Each test has a mirror and topics of its own. */
+/** A mirror's coordinator and commands combined with other features. Each test has its own mirror and topics. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

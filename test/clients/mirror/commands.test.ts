@@ -55,7 +55,7 @@ async function jsonOf(line: string, input = '') {
   return JSON.parse(stdout);
 }
 
-test('mistakes get errors that name the cause, and store nothing', async () => {
+test('invalid commands report the cause and store nothing', async () => {
   const create = `mirror create x --from ${source.address}`;
   const [unused] = await freePorts(1);
   writeFileSync(join(home, 'bad.properties'), 'security.protocol=SASL');

@@ -228,7 +228,7 @@ test('the fence waits for the groups, shows in status, is not copied, and is rem
   assert.doesNotMatch(await west.run('mirror status fence'), /Fenced/);
 });
 
-test('of a promotion and a deletion only the first succeeds', async () => {
+test('only the first of a concurrent promotion and deletion succeeds', async () => {
   for (const name of ['race', 'rival']) {
     await east.fill(name);
     await mirror(name);
@@ -241,7 +241,7 @@ test('of a promotion and a deletion only the first succeeds', async () => {
   assert.match(await west.run('mirror delete rival --delete-topics --yes', 1), /a cutover of rival has begun/);
 });
 
-test('appends fit socket.request.max.bytes, and a batch that cannot is a failure', async () => {
+test('appends fit socket.request.max.bytes, and a batch that cannot fit is reported as a failure', async () => {
   await east.cluster.createTopics({ large: { partitions: 1, configs: { 'max.message.bytes': 4_000_000 } } });
   await using producer = east.client.producer();
   for (const size of [...Array(40).fill(100_000), 2_500_000])

@@ -1,4 +1,4 @@
-/** What a mirror does with records, beside the other features. Each test has a mirror and topics of its own. */
+/** Record mirroring combined with other features. Each test has its own mirror and topics. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, describe, test } from 'node:test';
@@ -145,7 +145,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await millrace.run('mirror delete wide --delete-topics --yes');
   });
 
-  test('is read-only, also for transactions and administrators', async () => {
+  test('is read-only, even for transactions and administrators', async () => {
     await east.createTopics(['closed']);
     await east.produce('closed', ['a']);
     await mirror('closed');

@@ -1,6 +1,4 @@
-/**
- * Things go wrong in the cluster and are repaired. Each alert must fire, and go out again, on what the nodes then say.
- */
+/** Faults are injected and repaired. Each alert must fire and then resolve, based on the nodes' real metrics. */
 import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +19,7 @@ import { eventually } from '../../support/nodes/until.ts';
 import { ballast, client, cluster, createTopic, maxOffsets, millrace, scrapeUntil, smallDirectory } from './cluster.ts';
 import { type Expectation, type Phase, phaseMinutes, promtool, replay } from './replay.ts';
 
-/** That takes a node which runs from the sources. */
+/** Killing a shard needs a node that runs from source. */
 const killsShard = byLength(false, true);
 
 async function written(t: TestContext): Promise<{ rules: string; queries: string[] }> {
@@ -45,7 +43,7 @@ test('every metric that an alert or the dashboard names is in the catalog', asyn
   assert.match((await millrace('dashboards', '--out', rules)).stderr, /Cannot write .*EEXIST/);
 });
 
-/** Scrapes the nodes that run, each when it says what is given for it. */
+/** Scrapes each running node once its condition holds. */
 async function phase(conditions: Readonly<Record<number, (page: Scrape) => boolean>> = {}): Promise<Phase> {
   const pages: Record<string, Scrape | null> = {};
   for (const [id, isSo] of Object.entries(conditions)) pages[id] = await scrapeUntil(Number(id), isSo);
@@ -69,7 +67,7 @@ const isCaughtUp = (page: Scrape): boolean =>
   isWell(page) && page.samples.every(({ name, value }) => !name.endsWith('max_lag_seconds') || value === 0);
 const onAll = (isSo: (page: Scrape) => boolean) => ({ 1: isSo, 2: isSo, 3: isSo });
 
-/** Until one of the nodes that run says so. */
+/** Scrapes until each condition holds on at least one running node. */
 async function phaseWithAny(...conditions: readonly ((page: Scrape) => boolean)[]): Promise<Phase> {
   return eventually(async () => {
     await new Promise((resolve) => setTimeout(resolve, 700));
@@ -132,7 +130,7 @@ async function diskFillsUp(t: TestContext): Promise<[Phase, Phase]> {
   return [full, pages];
 }
 
-test('each alert fires when its trouble comes, and goes out when it is repaired', async (t) => {
+test('each alert fires on its fault, and resolves after the repair', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const { rules, queries } = await written(t);
   await promtool('check', 'rules', '--lint-fatal', rules);
@@ -214,7 +212,7 @@ test('each alert fires when its trouble comes, and goes out when it is repaired'
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');
 });
 
-/** The pages of a node before and after the death of its shard. Only a node in this process can be made to fail so. */
+/** Scrapes of a node before and after a shard crash, which can be injected only into an in-process node. */
 async function shardDies(t: TestContext): Promise<[Scrape, Scrape]> {
   const properties = { 'millrace.metrics.listener': 'http://127.0.0.1:0', 'num.io.threads': '1' };
   const { EmbeddedNode } = await import('../../support/nodes/embedded-node.ts');

@@ -93,7 +93,7 @@ export async function createTopic(
   await cluster.informed();
 }
 
-/** Scrapes a node until the page is as wanted, but not so often that it costs much. */
+/** Scrapes a node at a moderate rate until the condition holds. */
 export function scrapeUntil(id: number, isSo: (page: Scrape) => boolean): Promise<Scrape> {
   return eventually(async () => {
     const page = await scrape(metricsPorts[id - 1]);

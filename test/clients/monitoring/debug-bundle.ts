@@ -112,7 +112,7 @@ test('without a cluster a bundle has what this machine knows, and says what is m
   assert.match(files.get('missing.txt')!, /^the cluster: /);
 });
 
-test('a bundle replaces no file, and leaves none after a mistake', async (t) => {
+test('a bundle overwrites no file, and leaves none after an error', async (t) => {
   const out = join(tempDirFor(t), 'bundle.tar.gz');
   assert.equal((await millrace('debug', 'bundle', '--out', out, '--command-config', `${out}.absent`)).code, 1);
   assert.ok(!existsSync(out));

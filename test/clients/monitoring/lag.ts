@@ -16,7 +16,7 @@ const startMs = Date.now();
 /** Each partition has ten records, a minute apart; the last one is a minute old. */
 const timeOf = (offset: number): number => startMs - (10 - offset) * 60_000;
 
-test('the coordinator tells the lag in records and seconds, whichever broker and shard leads the partition', async () => {
+test('the coordinator reports lag in records and seconds, whichever broker and shard leads the partition', async () => {
   await createTopic(topic, [
     [1, 2],
     [1, 3],
@@ -30,7 +30,7 @@ test('the coordinator tells the lag in records and seconds, whichever broker and
     await Promise.all(records.map((record) => producer.send(record)));
   }
   const committed = [0, 4, 9, 10, 0];
-  // These three have three coordinators.
+  // These groups have three different coordinators.
   const groups = ['a', 'b', 'c'];
   for (const group of groups) {
     await setGroupOffsets(
@@ -83,7 +83,7 @@ test('a member that reads everything ends the lag, and a deleted group has no me
   await scrapeUntil(await coordinatorOf('b'), (one) => !one.types.has('kafka_consumergroup_lag'));
 });
 
-test('a leader responds to offsets that are out of range, and partitions that it lacks, each on its own', async () => {
+test('a leader reports out-of-range offsets and unknown partitions per partition', async () => {
   const asked = [0, 2, 77].map((partitionIndex) => ({
     partitionIndex,
     timestamp: -1n,
@@ -100,7 +100,7 @@ test('a leader responds to offsets that are out of range, and partitions that it
   );
 });
 
-test('the lag of a share group is what DescribeShareGroupOffsets tells, with the age of its first open record', async () => {
+test('share group lag matches DescribeShareGroupOffsets, with the age of the first unfinished record', async () => {
   const sharegroup = 'workers';
   const offsets = [2, 4, 10, 10].map((offset, partition) => ({ topic, partition, offset }));
   await setShareGroupOffsets(client, sharegroup, offsets);

@@ -12,7 +12,7 @@ import { eventually, until } from '../../support/nodes/until.ts';
 import { client, cluster, collector, createTopic, scrapeUntil, secrets } from './cluster.ts';
 import { apacheResponses, runScenario, subscribe } from './telemetry-scenario.ts';
 
-test('a node exports its metrics over OTLP, says that the collector refuses them, and goes on', async () => {
+test('a node exports metrics over OTLP, logs a rejection by the collector, and keeps exporting', async () => {
   const { path, headers, body } = await eventually(() => collector.last.get(2));
   assert.deepEqual(
     [path, headers['content-type'], headers['content-encoding'], headers.authorization],
@@ -34,7 +34,7 @@ test('a node exports its metrics over OTLP, says that the collector refuses them
   await count('sent', page.value('millrace_otlp_exports_total', { result: 'sent' })! + 1);
 });
 
-test('the context of a trace in headers reaches consumers unchanged, from another replica and another codec too', async () => {
+test('trace context headers reach consumers unchanged, even from another replica and after recompression', async () => {
   const topic = 'traced';
   await createTopic(topic, [[1, 2]], { 'compression.type': 'zstd', 'message.timestamp.type': 'LogAppendTime' });
   const headers = [
@@ -60,7 +60,7 @@ test("requests for client metrics get Apache Kafka's responses", async () => {
   assert.deepEqual(await runScenario(cluster.portOf(2)), readFileSync(apacheResponses, 'utf8').trimEnd().split('\n'));
 });
 
-test("the metrics of Java's clients arrive at /metrics and over OTLP, with their changes added up", async (t) => {
+test('Java client metrics appear at /metrics and over OTLP, with their deltas summed', async (t) => {
   if (!requireApacheKafka(t)) return;
   await createTopic('pushed', [[1]]);
   const metrics = 'org.apache.kafka.producer.record.,org.apache.kafka.consumer.fetch.manager.records.';

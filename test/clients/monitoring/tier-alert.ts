@@ -25,7 +25,7 @@ test('the alert for tiered storage fires while uploads fail', async (t) => {
   await replay(rules, phases, expected, rulesFile());
 });
 
-test('the alerts for lost records fire when their metrics rise, and go out again', async (t) => {
+test('the alerts for lost records fire when their metrics rise, and then resolve', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const rules = join(tempDirFor(t), 'rules.yml');
   writeFileSync(rules, rulesFile());

@@ -59,7 +59,7 @@ test('top --shards has a row for each shard of each broker', async () => {
   assert.deepEqual(rows?.map((row) => row.slice(-4)).sort(), shards);
 });
 
-test('at a terminal top draws again for a new size, ends on q, and gives the terminal back', async () => {
+test('on a terminal, top redraws on resize, exits on q, and restores the terminal', async () => {
   const modes: boolean[] = [];
   const stdin = Object.assign(new PassThrough(), {
     isTTY: true,

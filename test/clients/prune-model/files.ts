@@ -4,10 +4,10 @@
  */
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 
-/** Something that a cluster has. The name of a user's credential is `NAME MECHANISM`, that of a quota `TYPE NAME`. */
+/** A cluster resource. A credential is named `NAME MECHANISM`, and a quota `TYPE NAME`. */
 export interface Thing {
   readonly kind: 'topic' | 'user' | 'acl' | 'quota' | 'subject';
-  /** Of an ACL: its principal, who may read the topic `foreign`, which no file names. */
+  /** For an ACL, this is its principal. The ACL allows reading the topic `foreign`, which no file declares. */
   readonly name: string;
 }
 

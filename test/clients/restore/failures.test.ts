@@ -90,7 +90,7 @@ async function checkEachLeader(topic: string): Promise<void> {
   }
 }
 
-test('a restore goes on after a kill of the leader, between two runs and within one', async () => {
+test('a restore resumes after the leader is killed, between runs or during one', async () => {
   const line = `backup restore --from ${place} --topics source --as copied --copy`;
   const file = globSync(join(place, 'segments/saved/source-*/0/*.log')).sort()[4]!;
   // Only a read finds this damage, so the restore begins and then stops.
@@ -117,7 +117,7 @@ test('a restore goes on after a kill of the leader, between two runs and within 
   await checkEachLeader('copied');
 });
 
-test('after a restore at once, every replica can lead and serves the records from the backup', async () => {
+test('after an instant restore, every replica can lead and serve the records from the backup', async () => {
   assert.match(await millrace.run(`backup restore --from ${place} --topics source --as borrowed`), /at once/);
   await checkEachLeader('borrowed');
   const files = globSync(join(place, 'segments/**/*.log'));
@@ -126,7 +126,7 @@ test('after a restore at once, every replica can lead and serves the records fro
   assert.deepEqual(globSync(join(place, 'segments/**/*.log')), files);
 });
 
-test('a note tells of fewer replicas than the default, and --replication-factor sets them', async () => {
+test('a note reports fewer replicas than the default, and --replication-factor sets the count', async () => {
   await client.admin.createTopic({ name: 'single', partitions: 1, replicationFactor: 1 });
   await millrace.run(`backup create --to ${tier}/single --topics single`);
   const line = `backup restore --from ${tier}/single --topics single --as triple`;

@@ -96,7 +96,7 @@ async function newProducerId(): Promise<bigint> {
   return (await client.call(apiKey.InitProducerId, { transactionalId: null, transactionTimeoutMs: 1 })).producerId;
 }
 
-test('a deleted topic is back with one command: its batches, start, configuration and groups', async () => {
+test("one command restores a deleted topic's batches, start offset, configs and groups", async () => {
   place = join(home, 'deleted');
   const configs = { 'retention.ms': '999999999', 'max.message.bytes': '5000' };
   await client.admin.createTopic({ name: 'orders', partitions: 2, configs });
@@ -160,7 +160,7 @@ test('a group with members stops the restore before anything is written, unless 
   assert.match(await restore('--topics orders --skip-active-groups'), /no offsets: billing.*Restored 1 topic in/s);
 });
 
-test('an interrupted restore keeps clients out, refuses bad batches, and goes on from the same backup', async () => {
+test('an interrupted restore keeps clients out, rejects bad batches, and resumes from the same backup', async () => {
   place = join(home, 'interrupted');
   await client.admin.createTopic({ name: 'long', partitions: 1 });
   for (let count = 0; count < 6; count++) {
@@ -258,7 +258,7 @@ function schemas(path: string, schema?: string): Promise<unknown> {
   return fetch(registry + path, { headers, ...post }).then((response) => response.json());
 }
 
-test('after a total loss a new node has all of the old one', async () => {
+test('after a total loss, everything is restored to a new node', async () => {
   const compacted = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
   await client.admin.createTopic({ name: 'state', partitions: 1, configs: compacted });
   for (const [index, key] of [...'abacadaz'].entries()) {
@@ -351,7 +351,7 @@ test('a cluster with tiered storage serves the records from the backup, and copi
   }
 });
 
-test('--cluster passes over the newer backups of another cluster, and without it a warning names both', async () => {
+test('--cluster skips the newer backups of another cluster, and without it a warning names both', async () => {
   const oldest = JSON.parse(await millrace(`backup list --from ${place} --format json`))[0];
   const { id } = JSON.parse(await backUp('--topics state --format json'));
   const plan = (more: string, status = 0) => restore(`--topics state --as other --dry-run ${more}`, status);

@@ -1,4 +1,4 @@
-/** What the tests of `millrace backup restore` write, and how they look at a partition. */
+/** Helpers that write and inspect partitions for the tests of `millrace backup restore`. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -82,7 +82,7 @@ export async function hasOpenTransaction(client: Client, of: TopicPartition): Pr
   return stable!.offset < (await offsetOf(client, of, 'latest'));
 }
 
-/** A time that is after all that has happened, and before all that will. */
+/** A timestamp strictly between all earlier and all later events. */
 export async function moment(): Promise<string> {
   await sleep(3);
   const text = new Date().toISOString();

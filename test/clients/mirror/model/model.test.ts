@@ -15,7 +15,7 @@ const properties = {
   'millrace.partition.idle.ms': 500,
 };
 
-test('after any mirror command that exits with 0, an independent reader finds what it said', async (t) => {
+test('an independent reader confirms the result of every mirror command that exits with 0', async (t) => {
   const endMs = performance.now() + minutes * 60_000;
   const counts = new Map<string, number>();
   for (let seed = firstSeed; seed === firstSeed || performance.now() < endMs; seed++) {

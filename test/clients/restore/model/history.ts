@@ -1,4 +1,4 @@
-/** A random history of a cluster, done to a real one and to the model. */
+/** A random cluster history, applied to both a real cluster and the model. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterConfigs } from '../../../../client/alter-configs.ts';
@@ -260,7 +260,7 @@ export class History {
     return `${name} ${logs.length}`;
   }
 
-  /** Nothing depends on whether it has worked by then. */
+  /** Correctness does not depend on whether the cleaner has run by then. */
   private waitForCleaner(): Promise<void> {
     return sleep(60);
   }

@@ -55,7 +55,7 @@ export const replayed = 'replayed';
 export class Model {
   state: State = new Map();
   readonly moments: Moment[] = [{ fromMs: 0, toMs: 0, state: new Map() }];
-  /** Those that prune has kept, oldest first. */
+  /** The backups that prune has kept, oldest first. */
   backups: ModelBackup[] = [];
   /** The names of topics that have been compacted at some time. */
   readonly compacted = new Set<string>();

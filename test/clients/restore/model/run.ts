@@ -29,7 +29,7 @@ export class ModelRun {
       'rsm.config.dir': tier,
       'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
       'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
-      // The model compares what the restore wrote, and not what the cleaner makes of it.
+      // Disable the cleaner, so that the model sees exactly what the restore wrote.
       'log.cleaner.backoff.ms': '86400000',
     });
     return new ModelRun(tier, target);
@@ -47,7 +47,7 @@ export class ModelRun {
         await history.run(stepsPerRound);
         await history.step('backUp');
         for (let count = 0; count < restoresPerRound; count++) {
-          // A restore at once pins its backups, which the history would then fail to prune.
+          // An instant restore pins its backups, which the history would then fail to prune.
           await this.restore(history, random, `--from ${place} ${isLast && random.oneIn(3) ? '' : '--copy'}`);
         }
         if (!isLast) await history.run(5);

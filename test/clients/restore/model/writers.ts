@@ -1,4 +1,4 @@
-/** Producers whose every request is the test's, so that the model knows each offset. */
+/** Producers that send only explicit requests, so that the model knows every offset. */
 import assert from 'node:assert/strict';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';

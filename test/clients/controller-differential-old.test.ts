@@ -12,9 +12,9 @@ const properties = { 'broker.session.timeout.ms': '600000' };
 const release = ['--release-version', '3.9-IV0'];
 /** Scenarios that do not depend on the version, or that need later features. */
 const leftOut = [
-  'registrations are refused for what they say',
+  'invalid registrations are rejected',
   'features are supported by every node, or not at all',
-  'configs of other nodes are taken',
+  'configs of other nodes are accepted',
 ];
 
 let apache: ApacheKafka;

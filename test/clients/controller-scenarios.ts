@@ -8,7 +8,7 @@ export type Scenario = (scenario: ControllerScenario) => Promise<void>;
 const elrTopic = { 'min.insync.replicas': '2' };
 
 export const controllerScenarios: Readonly<Record<string, Scenario>> = {
-  'registrations are refused for what they say': async (scenario) => {
+  'invalid registrations are rejected': async (scenario) => {
     await scenario.register(11, { clusterId: 'bm90LXRoaXMtY2x1c3Rlcg' });
     await scenario.register(11, { directories: [] });
     await scenario.register(11, { directories: [uuidOf('d', 1), uuidOf('d', 1)] });
@@ -45,7 +45,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(11);
   },
 
-  'who leaves below min.insync.replicas stays eligible': async (scenario) => {
+  'a replica that leaves below min.insync.replicas stays eligible': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
     await scenario.heartbeat(13, { wantFence: true });
@@ -58,7 +58,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.alterPartition(12, [{ topic: 't', leaderEpoch: 2, partitionEpoch: 4, isr: [12, 11] }]);
   },
 
-  'a leader changes its ISR, and is refused where it may not': async (scenario) => {
+  'valid ISR changes are accepted, and invalid ones are rejected': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
     const t = { topic: 't', leaderEpoch: 0, partitionEpoch: 0 };
@@ -81,7 +81,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.alterPartition(11, [{ ...t, partitionEpoch: 4, isr: [11, 13] }], 2);
   },
 
-  'a broker that is registered anew is known by its new epoch': async (scenario) => {
+  'a re-registered broker has a new epoch': async (scenario) => {
     await scenario.start(11, 12);
     await scenario.createTopic('t', [[11, 12]]);
     await scenario.register(12, { incarnation: 0, rack: 'r' });
@@ -95,7 +95,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.alterPartition(11, [{ ...u, partitionEpoch: 1, isr: [11, 13] }]);
   },
 
-  'a broker shuts down when all others know': async (scenario) => {
+  'a controlled shutdown waits for the other brokers': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
     await scenario.heartbeat(11, { wantShutDown: true });
@@ -146,7 +146,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(11);
   },
 
-  'a broker that died loses what it was eligible for': async (scenario) => {
+  'a crashed broker is removed from the ELR': async (scenario) => {
     await scenario.start(11, 12);
     await scenario.createTopic('t', [[11, 12]], elrTopic);
     await scenario.heartbeat(12, { wantFence: true });
@@ -161,7 +161,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.alterPartition(11, [{ topic: 't', leaderEpoch: 4, partitionEpoch: 6, isr: [11] }]);
   },
 
-  'leaders are elected by wish': async (scenario) => {
+  'leaders are elected on request': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12], [12, 11], [13]]);
     await scenario.heartbeat(11, { wantFence: true });
@@ -236,7 +236,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.listReassignments(null);
   },
 
-  'reassignments are refused for what they say': async (scenario) => {
+  'invalid reassignments are rejected': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12]]);
     await scenario.reassign('none', 0, [11]);
@@ -266,7 +266,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.listReassignments(null);
   },
 
-  'a reassignment ends while a replica that stays is away, unless there are to be fewer': async (scenario) => {
+  'a reassignment completes while a retained replica is down, unless the count shrinks': async (scenario) => {
     await scenario.start(11, 12, 13, 14);
     await scenario.createTopic('t', [
       [11, 12, 13],
@@ -289,7 +289,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.listReassignments({ t: [0, 1], u: [0] });
   },
 
-  'a reassignment goes on while brokers die': async (scenario) => {
+  'a reassignment continues while brokers die': async (scenario) => {
     await scenario.start(11, 12, 13, 14);
     await scenario.createTopic('t', [[11, 12]], elrTopic);
     await scenario.reassign('t', 0, [13, 14]);
@@ -303,7 +303,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.listReassignments(null);
   },
 
-  'brokers tell where replicas lie': async (scenario) => {
+  'brokers report the directories of their replicas': async (scenario) => {
     const [a, b, c] = [uuidOf('a', 11), uuidOf('b', 11), uuidOf('c', 11)];
     await scenario.register(11, { directories: [a, b] });
     await scenario.heartbeat(11);
@@ -379,7 +379,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.delete(a);
   },
 
-  'configs of other nodes are taken': async (scenario) => {
+  'configs of other nodes are accepted': async (scenario) => {
     await scenario.start(11);
     const configure = async (resourceName: string, name: string, value: string, validateOnly: boolean) => {
       const configs = [{ name, configOperation: 0, value }];

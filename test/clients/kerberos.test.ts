@@ -180,7 +180,7 @@ suite('clients', () => {
     }
   });
 
-  withKdc('the keytab serves if the cache is empty, and an error names a keytab that cannot', async () => {
+  withKdc('the keytab is used if the cache is empty, and an unusable keytab is reported', async () => {
     const login = (keytab: string) =>
       settingsOf(krb5Module(`useTicketCache=true useKeyTab=true principal=alice keyTab="${keytab}"`)).authenticate!(
         'localhost',
@@ -274,7 +274,7 @@ suite('the server', () => {
     assert.equal((await server.next(offer.bytes)).kind, 'refused');
   });
 
-  withKdc('authenticates nobody else with damaged messages', async () => {
+  withKdc('corrupt messages never authenticate another principal', async () => {
     const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
     const rounds = byLength(100, 20_000);
     let refusedCount = 0;

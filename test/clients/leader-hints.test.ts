@@ -97,7 +97,7 @@ test('a non-leader returns the same leader hint as Apache Kafka', async (t) => {
       );
     }
     for (const version of [15, 16, 17, 18]) {
-      // Without a leader epoch a follower would serve the fetch, but every broker rejects a stale epoch.
+      // A follower would serve a fetch without a leader epoch, so use a partition that neither broker has.
       const told = await fetch(other, version, far, 0);
       assert.deepEqual(told, await fetch(apache, version, far, 0), `Fetch ${version}`);
       assert.equal(told.responses[0]!.partitions[0]!.errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);

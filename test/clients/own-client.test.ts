@@ -77,7 +77,7 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     assert.equal((await producer.send({ topic: 'narrow', value: 'next' })).offset, 8);
   },
 
-  'finds offsets by place and time, deletes records, and goes on where the log begins': async (client) => {
+  'looks up offsets, deletes records, and resumes at the log start offset': async (client) => {
     await client.admin.createTopic({ name: 'places', partitions: 1 });
     await using producer = client.producer();
     for (const timestampMs of [1000, 2000, 3000]) await producer.send({ topic: 'places', value: 'v', timestampMs });
@@ -124,7 +124,7 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     ]);
   },
 
-  'tells what is wrong by name': async (client) => {
+  'reports errors by name': async (client) => {
     await assert.rejects(client.admin.createTopic({ name: 'no/name' }), isError(errorCode.INVALID_TOPIC_EXCEPTION));
     await assert.rejects(client.admin.topic('absent'), /topic absent: UNKNOWN_TOPIC_OR_PARTITION/);
     const response = await client.call(apiKey.DescribeGroups, { groups: ['x'] }, { coordinatorOf: { group: 'x' } });

@@ -120,7 +120,7 @@ withS3(
   },
 );
 
-withS3('Each failure has its reason, and only those that may pass are tried again', async (world) => {
+withS3('Each failure has its reason, and only transient ones are retried', async (world) => {
   const { server, proxy, store, open } = world;
   const lasting = [
     [403, 'AccessDenied', 'forbidden'],
@@ -183,7 +183,7 @@ withS3(
   },
 );
 
-withS3('A list goes on behind a full page and behind an empty one', async ({ proxy, store }) => {
+withS3('A listing continues after a full page and after an empty one', async ({ proxy, store }) => {
   for (const key of ['a', 'b', 'c']) await store.put(key, small.subarray(0, 1));
   const page = (inner: string) => ({
     status: 200,

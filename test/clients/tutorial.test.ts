@@ -110,7 +110,7 @@ step('step 4: a node restarts, and is in sync and leads when the command ends', 
   await assertWhole(second);
 });
 
-step('what would do harm is refused before anything changes', async () => {
+step('harmful operations are rejected before anything changes', async () => {
   assert.match(await millrace.run(`node drain ${third.id}`, 1), /cannot leave broker \d+: .* Add a broker first/);
   assert.match(await millrace.run('node drain 9', 1), /The cluster has no node 9/);
   assert.match(await millrace.run(`node restart ${first.id}`, 1), /Specify how to stop and start it/);

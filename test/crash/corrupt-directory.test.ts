@@ -51,7 +51,7 @@ test('the node serves all records, or names the corrupt file and leaves it as it
   }
 });
 
-longTest('the documented ways out of metadata files that cannot be corrected work', async (t) => {
+longTest('the documented recovery steps for uncorrectable metadata files work', async (t) => {
   const properties = { 'metadata.log.max.snapshot.interval.ms': '1000' };
   for (const ids of [[1], [1, 2, 3]]) {
     const cluster = await TestCluster.start(

@@ -57,7 +57,7 @@ test('a signal is given by name or number', () => {
   for (const text of ['', 'NONE', '99']) assert.throws(() => readSignal(text), /there is no signal/);
 });
 
-test('all nodes are signalled, even if one belongs to another user and one has exited', () => {
+test('the remaining nodes are signalled if one belongs to another user and one has exited', () => {
   const reached: number[] = [];
   const failures = signalNodes(nodes, 15, (pid) => {
     const code = { 10: 'EPERM', 12: 'ESRCH' }[pid];

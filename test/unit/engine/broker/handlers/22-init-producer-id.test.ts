@@ -68,7 +68,7 @@ test('a transactional id that grows too long for a record when it is decoded is 
   assert.equal(response.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('a transactional ID with another coordinator is redirected', async () => {
+test('a transactional ID with another coordinator gets NOT_COORDINATOR', async () => {
   const broker = new FakeBroker();
   broker.addTopic('__transaction_state', { isInternal: true, state: { leader: 2 } });
   const response = await init(broker, 5, { transactionalId: 'x', transactionTimeoutMs: 1000 });

@@ -5,33 +5,32 @@ import { refused } from './registry/errors.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
 import type { SchemaRequest, SchemaResponse } from './work-on-schemas.ts';
 
-/** The same place relative to this file and to the bundles that contain it: dist/workers/ and dist/cli/. */
+/** This relative path is valid both from this file and from its bundles in dist/workers/ and dist/cli/. */
 const entry = `../gateway/work-on-schemas.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`;
 
 export interface SchemaProcessLimits {
   readonly processes: number;
-  /** For one task. */
+  /** The time limit per task. */
   readonly longestMs: number;
-  /** For the heap of a process. */
+  /** The heap limit per process. */
   readonly heapMb: number;
   /** Tasks that wait for a process. */
   readonly maxWaiting: number;
-  /** How long a process stays without a task. */
+  /** How long an idle process is kept. */
   readonly idleMs: number;
 }
 
 const usual: SchemaProcessLimits = { processes: 2, longestMs: 10_000, heapMb: 256, maxWaiting: 20, idleMs: 30_000 };
 
 /**
- * Processes for tasks on schemas that would hold the gateway's thread for long. They start with the first task, and end
- * when they are idle. They are no threads, because Node may abort the whole process when a thread reaches the limit of
- * its heap.
+ * A process pool for schema tasks that would block the gateway's thread. Processes start on demand and exit when idle.
+ * Threads are unsuitable, because Node may abort the whole process when one reaches its heap limit.
  */
 export class SchemaProcesses implements Disposable {
   readonly #limits: SchemaProcessLimits;
   readonly #waiting: (() => void)[] = [];
   readonly #all = new Set<ChildProcess>();
-  /** With the timers that end them. */
+  /** The idle processes and their shutdown timers. */
   readonly #idle = new Map<ChildProcess, NodeJS.Timeout>();
   #running = 0;
   #isClosed = false;
@@ -40,7 +39,7 @@ export class SchemaProcesses implements Disposable {
     this.#limits = { ...usual, ...limits };
   }
 
-  /** Throws HttpError if the schemas are invalid, or the task needs more time or memory than it may have. */
+  /** Throws HttpError if the schemas are invalid, or the task exceeds its time or memory limit. */
   async run(task: SchemaTask): Promise<readonly string[]> {
     await this.#turn();
     try {
@@ -74,7 +73,7 @@ export class SchemaProcesses implements Disposable {
       };
       const ended = (status: number | null): void => {
         over();
-        // Node ends by a signal when its memory is full, which some systems report as a high status.
+        // Out of memory, Node dies from a signal, which some systems report as a high exit status.
         resolve(
           status !== null && status < 128 ? { fault: 'a process for large schemas could not start, or failed' } : null,
         );
@@ -86,7 +85,7 @@ export class SchemaProcesses implements Disposable {
       };
       child.on('message', onResponse).on('exit', ended).on('error', failed);
       const request: SchemaRequest = { task, longestMs: this.#limits.longestMs };
-      // A process that could not start, or has ended, cannot be sent to: its `error` or `exit` names the cause.
+      // Send errors are ignored, because the `error` or `exit` event reports the cause.
       if (child.connected) child.send(request, () => {});
     });
   }
@@ -110,7 +109,7 @@ export class SchemaProcesses implements Disposable {
 
   #start(): ChildProcess {
     const child = fork(fileURLToPath(new URL(entry, import.meta.url)), {
-      // The single file takes Node's options only from this variable.
+      // The single executable accepts Node options only through this variable.
       env: {
         ...process.env,
         NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-old-space-size=${this.#limits.heapMb}`,

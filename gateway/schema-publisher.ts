@@ -8,10 +8,10 @@ import type { KafkaSchemaLog } from './registry/schema-log.ts';
 import type { RegistryState } from './registry/state.ts';
 import type { SchemaVersion } from './registry/types.ts';
 
-/** How often the topic is looked for while there is none, or while it cannot be read. */
+/** The polling interval while the topic is missing or unreadable. */
 const checkIntervalMs = 200;
 
-/** Tells the shards of this process which schemas there are, from the moment that one of their topics checks them. */
+/** Publishes the registered schemas to this process's shards, once any topic enables schema validation. */
 export class SchemaPublisher implements AsyncDisposable {
   readonly #ids: SchemaIds;
   readonly #logger: Logger;
@@ -27,7 +27,7 @@ export class SchemaPublisher implements AsyncDisposable {
     this.#ids.clear();
   }
 
-  /** A version of a subject came, went or was changed. Softly deleted ones do not belong to it any more. */
+  /** Called when a version is added, removed or changed. Soft-deleted versions count as removed. */
   changed(before: SchemaVersion | undefined, after: SchemaVersion | null): void {
     if (before?.deleted === false) {
       this.#ids.remove(before.subject, before.id);
@@ -47,7 +47,7 @@ export class SchemaPublisher implements AsyncDisposable {
     return this.#ids.add(subject, id) && this.#ids.add(subject, digestOf(version));
   }
 
-  /** Begins to read the topic when some topic asks for checks, and goes on until this is disposed of. */
+  /** Starts reading the schema topic once a topic needs validation, and continues until disposal. */
   follow(log: KafkaSchemaLog, state: RegistryState): void {
     this.#responses = new SchemaResponses(this.#ids.address, state);
     this.#ids.whenWanted().then(() => {

@@ -7,7 +7,7 @@ import { problemWarning, type TopicProblem } from './registry/topic-check.ts';
 
 const defaultIntervalMs = 30_000;
 
-/** Reports a schema topic that the registry refuses to the log and the node's metrics, also while no request comes. */
+/** Reports an unusable schema topic in the log and metrics, even without requests. */
 export class SchemaTopicMonitor implements AsyncDisposable {
   readonly #topic: string;
   readonly #logger: Logger;
@@ -16,7 +16,7 @@ export class SchemaTopicMonitor implements AsyncDisposable {
   #running: Promise<void> = Promise.resolve();
   #reported: string | undefined;
 
-  /** `memory` is that of the node's `SchemaIds`; a gateway that runs on its own has none. */
+  /** `memory` backs the node's `SchemaIds`. A standalone gateway has none. */
   constructor(topic: string, logger: Logger, memory: SharedArrayBuffer | undefined) {
     this.#topic = topic;
     this.#logger = logger;
@@ -40,7 +40,7 @@ export class SchemaTopicMonitor implements AsyncDisposable {
       try {
         await log.check();
       } catch (error) {
-        // The last result stands while the cluster cannot respond, which other alerts report.
+        // Keep the last result while the cluster is unavailable, which other alerts report.
         const isExpected = signal.aborted || error instanceof NoResponse || error instanceof KafkaError;
         this.#logger[isExpected ? 'debug' : 'warn']({ err: error }, 'the schema topic could not be checked');
       }

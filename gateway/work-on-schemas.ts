@@ -1,4 +1,7 @@
-/** A process for long tasks on schemas. `SchemaProcesses` starts it, and it ends when the gateway disconnects or dies. */
+/**
+ * The child process for long schema tasks. `SchemaProcesses` starts it, and it exits when the gateway disconnects or
+ * dies.
+ */
 import { doWithin } from '../engine/io/time-limit.ts';
 import { outcomeOf, type SchemaOutcome } from './registry/schema-outcome.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';

@@ -26,7 +26,7 @@ export function sourceOf(cluster: KnownCluster): MirrorSource {
     connect(node) {
       const connections = cluster.openConnections({ reusesMemory: true });
       let connecting: ReturnType<typeof connections.to> | undefined;
-      // It is not made again, because the broker may have lost records while it was away.
+      // Never reconnect, because the broker may have lost records while it was down.
       const broker = () => (connecting ??= cluster.addressOf(node).then((address) => connections.to(address)));
       return {
         versionOf: async (key) => (await broker()).versionOf(key),

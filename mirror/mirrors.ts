@@ -1,4 +1,4 @@
-/** All mirrors of a broker: starts, replaces and stops them as the metadata says. */
+/** Starts, replaces and stops a broker's mirrors according to the metadata. */
 
 import { Client } from '../client/client.ts';
 import {

@@ -18,7 +18,7 @@ import { sourceSettings } from './sync/source-connection.ts';
 /** A failover waits until the coordinator's calls to this cluster have ended. */
 export const callTimeoutMs = 15_000;
 
-/** What the mirrors of a broker share. */
+/** State shared by a broker's mirrors. */
 export interface MirrorHost {
   readonly nodeId: number;
   /** How to connect to this cluster. */

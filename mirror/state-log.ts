@@ -12,7 +12,7 @@ import { countBrokers } from './sync/local-topics.ts';
 const place = { topic: mirrorStateTopic, partition: 0 };
 const timeoutMs = 10_000;
 const retryMs = 1000;
-/** Small segments keep the part short that is not compacted yet. */
+/** Small segments keep the uncompacted part of the log short. */
 const configs = { 'cleanup.policy': 'compact', 'segment.bytes': String(16 * 1024 * 1024) };
 const keyFormat = /^([^/]+\/[^/]+\/)(.*)$/s;
 const decoder = new TextDecoder();
@@ -25,7 +25,7 @@ export class StateLog {
   private readonly tables = new Map<string, Map<string, string>>();
   /** At most one entry for each key. Null is a tombstone. */
   private readonly unwritten = new Map<string, string | null>();
-  /** Reads and writes take turns, so that a read never brings back a value that this broker has replaced. */
+  /** Reads and writes are serialized, so that a read never restores a value that this broker has replaced. */
   private readonly turns = new Semaphore(() => 1);
   private position = { topicId: '', offset: 0 };
   private nextRead: Promise<void> | null = null;
@@ -110,7 +110,7 @@ export class StateLog {
 
   private async write(): Promise<void> {
     if ((await this.client.admin.findTopic(mirrorStateTopic)) === null) await this.createTopic();
-    // A repeated record changes nothing, so the producer needs no ID.
+    // Duplicate records are harmless, so the producer need not be idempotent.
     await using producer = this.client.producer({ isIdempotent: false, deliveryTimeoutMs: timeoutMs });
     for (const some of inPieces([...this.unwritten])) {
       await Promise.all(some.map(([key, value]) => producer.send({ ...place, key, value })));
@@ -129,7 +129,7 @@ export class StateLog {
 
   private async read(): Promise<void> {
     const topic = await this.client.admin.findTopic(mirrorStateTopic).catch((error: unknown) => {
-      // Brokers without this permission have stored nothing, which the error of their writes reports.
+      // Without this permission nothing can have been stored, and the failing writes report the problem.
       if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return null;
       throw error;
     });

@@ -38,7 +38,7 @@ export function codeOfName(kind: keyof typeof aclNames, name: unknown): number {
   return code;
 }
 
-/** A permission as the HTTP API shows it. */
+/** An ACL in the HTTP API's format. */
 export function namedAcl(rule: AclContent) {
   return {
     resource_type: nameOfCode('resource_type', rule.resourceType),

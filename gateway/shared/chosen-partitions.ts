@@ -1,7 +1,7 @@
 import type { KnownPartition } from '../../client/cluster.ts';
 import { HttpError } from '../http/http-error.ts';
 
-/** The places in so many partitions fit into the header or the address with which a caller goes on. */
+/** The offsets of this many partitions still fit in the header or URL that a caller resumes with. */
 const maxPartitions = 1000;
 
 /** All partitions of a topic, or the one that a caller names. Throws HttpError. */

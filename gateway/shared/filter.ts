@@ -23,7 +23,7 @@ type Token =
   | { readonly kind: 'sign'; readonly value: string };
 type Value = (record: object) => unknown;
 
-/** Throws HttpError with the place of the mistake. */
+/** Throws HttpError with the position of the error. */
 export function parseFilter(text: string): Filter {
   if (text.length > maxLength) throw new HttpError(400, `a filter has at most ${maxLength} characters`);
   return new Parser(tokensOf(text)).whole();
@@ -154,7 +154,7 @@ function within(value: unknown, name: string): unknown {
   return Object.hasOwn(value, name) ? (value as Record<string, unknown>)[name] : undefined;
 }
 
-/** The last one with this name, as text. */
+/** The last header with this name, as text. */
 function headerIn(record: object, name: string): unknown {
   const headers = within(record, 'headers') as readonly { name: string; value: string | null }[] | undefined;
   const found = headers?.findLast((each) => each.name === name);
@@ -167,7 +167,7 @@ function isThere(value: unknown): boolean {
 
 function isSame(a: unknown, b: unknown): boolean {
   if (a === undefined || a === null || b === undefined || b === null) return (a ?? null) === (b ?? null);
-  // JavaScript compares a number and a bigint exactly, but never takes them for the same.
+  // `<` and `>` compare a number with a bigint exactly, whereas `===` is always false.
   if (isNumber(a) && isNumber(b)) return !(numberOf(a) < numberOf(b)) && !(numberOf(a) > numberOf(b));
   return typeof a === typeof b ? a === b : textOf(a) === textOf(b);
 }
@@ -184,19 +184,18 @@ function isNumber(value: unknown): boolean {
   return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
 }
 
-/** NaN for what is no number. */
+/** Returns NaN for non-numeric values. */
 function numberOf(value: unknown): number | bigint {
   if (typeof value === 'bigint') return value;
   return typeof value === 'string' ? numberIn(value) : Number(value);
 }
 
-/** Whole numbers beyond 2^53 keep their digits. Longer ones would take long to read. */
+/** Integers beyond 2^53 become bigints, except for very long ones, which would be slow to parse. */
 function numberIn(text: string): number | bigint {
   const number = Number(text);
   return Number.isSafeInteger(number) || !/^\s*-?\d{1,40}\s*$/.test(text) ? number : BigInt(text);
 }
 
-/** A value as people write it. */
 function textOf(value: unknown): string {
   if (typeof value === 'object' && value !== null) return writeJson(value);
   return value === undefined || value === null ? '' : String(value);

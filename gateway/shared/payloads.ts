@@ -15,7 +15,7 @@ export type { SchemaType, SchemaVersion };
 
 /** The schema of a value: by id, by subject and version, or as text, which is then registered. */
 export interface SchemaChoice {
-  /** Needed with `schema`. Otherwise the schema that is found must have it. */
+  /** Required with `schema`. Otherwise, the resolved schema must be of this type. */
   readonly schemaType?: SchemaType | undefined;
   readonly subject: string;
   readonly id?: number | undefined;
@@ -27,19 +27,19 @@ export interface DecodedValue {
   readonly schemaType: SchemaType;
   readonly schemaId: number;
   readonly value: unknown;
-  /** Which message of a Protobuf schema it is. */
+  /** Set for Protobuf values. */
   readonly messageIndexes: readonly number[] | undefined;
-  /** With decimals and times as people write them. */
+  /** The value with human-readable decimals and times. */
   readonly readable: () => unknown;
 }
 
-/** The first byte of every value with a schema. The schema's id follows. */
+/** The magic byte, which is followed by the schema ID. */
 const mark = 0;
 const headerBytes = 5;
 
 /**
- * Keys and values of records with a schema: a mark, the schema's id, and the value encoded by the schema. If a header
- * names the schema, the value is alone.
+ * The registry's wire format for keys and values: a magic byte, the schema ID and the encoded value. If a header names
+ * the schema, the value has no prefix.
  */
 export class Payloads {
   readonly #registry: () => Promise<Registry>;
@@ -48,7 +48,7 @@ export class Payloads {
     this.#registry = registry;
   }
 
-  /** The schema that was chosen. Throws HttpError. */
+  /** Resolves a schema choice. Throws HttpError. */
   async choose(choice: SchemaChoice): Promise<SchemaVersion> {
     const { schemaType } = choice;
     const found = await this.#find(choice);
@@ -118,7 +118,7 @@ export class Payloads {
   }
 }
 
-/** Only clients have the keys. Others would write in clear what the schema's rules protect. */
+/** Only clients have the encryption keys, so the gateway would write protected data in plaintext. */
 function refuseToEncrypt({ ruleSet, subject }: SchemaVersion): void {
   const rules = [...(ruleSet?.domainRules ?? []), ...(ruleSet?.encodingRules ?? [])];
   const rule = rules.find(
@@ -129,7 +129,7 @@ function refuseToEncrypt({ ruleSet, subject }: SchemaVersion): void {
   throw new HttpError(422, reason);
 }
 
-/** Protobuf values begin with the place of their message, which otherwise ends the header. Nothing means the first. */
+/** Prepends the Protobuf message indexes, which came at the end of the header. Empty indexes mean the first message. */
 function withPlace(schemaType: SchemaType, place: Uint8Array, value: Uint8Array): Uint8Array {
   if (schemaType !== 'PROTOBUF') return value;
   return Buffer.concat([place.length === 0 ? Buffer.of(0) : place, value]);

@@ -8,13 +8,13 @@ import type { Payloads } from './payloads.ts';
 interface Readable {
   readonly type: string;
   readonly data: unknown;
-  /** Of the schema that decoded it. */
+  /** The schema that decoded the value. */
   readonly schemaId?: number;
 }
 
 /**
- * Values as people read them: decoded by their schema, as JSON, or as text; bytes that are none of these in hex. With
- * `isForPeople` decimals and times are written out, otherwise as in their schema's JSON form, which can be written again.
+ * Decodes a value by its schema, as JSON or as text, falling back to hex. `isForPeople` formats decimals and times;
+ * otherwise they keep the schema's JSON form, which can be produced again.
  */
 async function readable(
   payloads: Payloads,
@@ -38,7 +38,10 @@ async function readable(
   return /^\s*[[{]/.test(text) ? jsonOr(text) : { type: 'text', data: text };
 }
 
-/** Numbers are valid UTF-8 often enough. Texts have tabs, line ends and colours of terminals at most. */
+/**
+ * Binary numbers are often valid UTF-8. Real text has few control characters besides tabs, newlines and terminal
+ * escapes.
+ */
 function isControl(byte: number): boolean {
   return byte < 0x20 && (byte < 0x08 || byte > 0x0d) && byte !== 0x1b;
 }
@@ -94,14 +97,14 @@ export async function describedRecord(
   };
 }
 
-/** What it takes to write a key or value again. */
+/** The data needed to produce a key or value again. */
 export interface OriginalPart {
   /** In base64. */
   readonly bytes: string | null;
   readonly messageIndexes?: readonly number[] | undefined;
 }
 
-/** `described` tells which parts could be decoded. */
+/** `described` indicates which parts were decoded. */
 export async function originalParts(
   payloads: Payloads,
   record: ReadRecord,

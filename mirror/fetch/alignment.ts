@@ -1,4 +1,7 @@
-/** LOG_ALIGNMENT: compares logs here with the source's, before they are fetched. It discards records only in a first copy. */
+/**
+ * LOG_ALIGNMENT: compares local logs with the source's before fetching. Records are discarded only during the initial
+ * copy.
+ */
 import { KafkaError } from '../../client/errors.ts';
 import { readerId } from '../../engine/base/fetch-reader.ts';
 import { restoreEpochStep } from '../../engine/base/restore.ts';
@@ -12,7 +15,7 @@ import type { FetchEnvironment, SourceConnection } from './clusters.ts';
 import { commonEnd, differAt, type EpochEnd } from './divergence.ts';
 import type { MirroredPartition } from './partition.ts';
 
-/** A partition, with what the source's metadata says about it. */
+/** A partition with its source metadata. */
 export interface Located {
   readonly partition: MirroredPartition;
   readonly sourceTopicId: string;
@@ -32,7 +35,7 @@ interface Entry extends Located {
   log: MirroredLog;
   /** The offset up to which both logs agree, as far as is known. */
   commonOffset: number;
-  /** Null while nothing speaks against the partition. */
+  /** Null until a problem is found. */
   outcome: AlignmentOutcome | null;
 }
 
@@ -63,7 +66,7 @@ export async function align(
   await compareEpochs(connection, open());
   for (const entry of open()) {
     const { wasOutOfRange, endOffset, sourceStartOffset, sourceEndOffset } = entry.partition;
-    // A new leader's high watermark may lag, so it counts only if the epochs show no reason for the refused fetch.
+    // A new leader's high watermark may lag, so use it only if the epochs do not explain the out-of-range fetch.
     const isUnexplained = wasOutOfRange && entry.commonOffset === endOffset && endOffset >= sourceStartOffset;
     if (isUnexplained) entry.commonOffset = Math.min(endOffset, sourceEndOffset);
     if (entry.partition.topic.sourceId === null) await compareLastBatch(environment, connection, entry);
@@ -181,7 +184,7 @@ async function askEpochEnds(
   ]);
 }
 
-/** Without topic IDs, only the records show that a topic was created anew. */
+/** Without topic IDs, only the records reveal that a topic was recreated. */
 async function compareLastBatch({ destination }: FetchEnvironment, connection: SourceConnection, entry: Entry) {
   const { topic, index, sourceStartOffset, sourceEndOffset, name } = entry.partition;
   const offset = Math.min(entry.commonOffset, sourceEndOffset) - 1;
@@ -217,7 +220,7 @@ function failureOf({ partition, commonOffset, log }: Entry): AlignmentOutcome | 
   return { kind: 'failed', reason: 'overtaken', message, offset: sourceStartOffset };
 }
 
-/** An empty log, or a first copy that the source's retention has overtaken, begins where the source's log does. */
+/** Moves an empty log, or an initial copy overtaken by retention, to the source's log start offset. */
 async function skipToSourceStart({ destination }: FetchEnvironment, entries: readonly Entry[]): Promise<void> {
   const startOf = (each: MirroredPartition) => (each.endOffset === 0 ? each.wantedStartOffset : each.sourceStartOffset);
   const behind = entries.filter(({ partition }) => partition.endOffset < startOf(partition));

@@ -12,7 +12,7 @@ import type { MirroredLog } from '../../engine/protocol/generated/write-txn-mark
  * next request. Its methods throw NoResponse or KafkaError.
  */
 export interface SourceConnection {
-  /** The newest version that both sides know. */
+  /** The highest version that both sides support. */
   versionOf(apiKey: ApiKey): Promise<number>;
   call<Key extends ApiKey>(apiKey: Key, request: RequestOf<Key>, newestVersion?: number): Promise<ResponseOf<Key>>;
   close(): void;

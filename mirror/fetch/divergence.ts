@@ -1,4 +1,4 @@
-/** Where a mirrored log and its source part. Pure. */
+/** Finds where a mirrored log diverges from its source. Pure. */
 import type { MirroredEpoch } from '../../engine/protocol/generated/write-txn-markers-response.js';
 import * as view from '../../engine/protocol/records/batch-view.ts';
 import { StoredHeader, storedCrc } from '../../engine/protocol/records/old-batches.ts';
@@ -27,8 +27,8 @@ export function commonEnd(
 }
 
 /**
- * Whether two reads from `offset` begin with different batches. Compaction removes batches on each side at its own
- * time, and rewrites others, but keeps their offsets and their producer.
+ * Whether two reads from `offset` start with different batches. Each side compacts independently, removing or rewriting
+ * batches, but their offsets and producers are preserved.
  */
 export function differAt(offset: number, own: Uint8Array, source: Uint8Array, isCompacted: boolean): boolean {
   const [ours, theirs] = [own, source].map((records) => identityAt(offset, records, isCompacted));

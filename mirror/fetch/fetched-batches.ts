@@ -5,7 +5,7 @@ import { walkStored } from '../../engine/protocol/records/split-batches.ts';
 export interface FetchedBatches {
   readonly batches: Uint8Array;
   readonly nextOffset: number;
-  /** Of the first batch, which may contain the fetch offset. */
+  /** The base offset of the first batch, which may precede the fetch offset. */
   readonly baseOffset: number;
   /** Some offsets have no record, because the source has compacted them. */
   readonly hasGaps: boolean;

@@ -13,7 +13,7 @@ import { committedBatches } from './fetched-batches.ts';
 import type { MirroredPartition } from './partition.ts';
 import { MirrorSession, type SessionMember } from './session.ts';
 
-/** The source scans a whole session for each fetch, so sessions are small, and the larger ones are idle for longer. */
+/** The source scans the whole session on each fetch, so sessions are kept small, and large ones use a longer wait. */
 const sessionSize = { large: 250, max: 500 };
 const fetchWaitMs = { usual: 500, long: 5000 };
 /** The last version in which any client can name a replica ID. */
@@ -22,7 +22,7 @@ const lastFetchWithIds = 14;
 const partitionMaxBytes = 3 * 1024 * 1024;
 /** Upper bounds of what an append needs besides its batches. */
 const overheadBytes = { request: 512, partition: 64 };
-/** Release f2bcebd7 does not wait for the commit of records before it sends them to a mirror, so the fetch is repeated. */
+/** Release f2bcebd7 sends uncommitted records to mirrors, so the fetch is repeated after this pause. */
 const uncommittedPauseMs = 20;
 
 const sessionErrors: ReadonlySet<number> = new Set([
@@ -72,7 +72,7 @@ function inAppends(fetched: readonly Fetched[], maxBytes: number): Fetched[][] {
 }
 
 export class MirrorFetcher {
-  /** Until then, the source reported every change of a member. */
+  /** The source has reported all changes to the members up to this time. */
   quietUntilMs = 0;
   private readonly environment: FetchEnvironment;
   private readonly owner: FetcherOwner;
@@ -80,9 +80,9 @@ export class MirrorFetcher {
   private readonly connection: SourceConnection;
   private readonly session: MirrorSession;
   private readonly members = new Map<MirroredPartition, SessionMember>();
-  /** Their log start offsets can follow the source's only when the high watermark here has passed it. */
+  /** Members whose log start offset can follow the source's only once the local high watermark passes it. */
   private readonly startsToMove = new Set<SessionMember>();
-  /** Of the last fetch. */
+  /** The max wait of the last fetch. */
   private waitMs = fetchWaitMs.usual;
   private appending: Promise<unknown> = Promise.resolve();
   /** Holds the batches of the appends in flight. */
@@ -117,7 +117,7 @@ export class MirrorFetcher {
     this.noteStart(member);
   }
 
-  /** The owner is not told. */
+  /** Does not notify the owner. */
   remove(partition: MirroredPartition): void {
     const member = this.members.get(partition);
     if (member === undefined) return;

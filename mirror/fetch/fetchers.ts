@@ -25,7 +25,7 @@ const maxSaveIntervalMs = 5000;
 export interface MirrorFetchersOptions {
   readonly name: string;
   readonly definition: MirrorDefinition;
-  /** False if the retention here is the operator's own. */
+  /** False if the operator has overridden the local retention. */
   readonly followsLogStart: boolean;
   readonly environment: FetchEnvironment;
 }
@@ -58,7 +58,7 @@ export class MirrorFetchers implements FetcherOwner {
     this.saveLater();
   }
 
-  /** Null: the topic is not this mirror's. */
+  /** A null `topic` does not belong to this mirror. */
   setTopic(name: string, topic: MirroredTopic | null): void {
     const known = this.topics.get(name);
     const isSame = known?.id === topic?.id;
@@ -90,7 +90,7 @@ export class MirrorFetchers implements FetcherOwner {
     );
   }
 
-  /** No append begins after this. */
+  /** No append starts after this call. */
   close(): void {
     const nowMs = this.options.environment.clock.wallMs();
     for (const [partition, fetcher] of this.fetcherOf) {
@@ -195,7 +195,7 @@ export class MirrorFetchers implements FetcherOwner {
     }
     if (partition.mayRecoverByItself) this.checkAgainLater(partition);
     if (reason !== 'recreated' || !isFirst) return;
-    // An empty partition has no record that would show that its topic is another.
+    // Stop the topic's other partitions too, because an empty one cannot detect that its topic was recreated.
     for (const other of partition.topic.partitions.values()) {
       const fetcher = this.fetcherOf.get(other);
       fetcher?.remove(other);
@@ -213,7 +213,7 @@ export class MirrorFetchers implements FetcherOwner {
     });
   }
 
-  /** Leader changes cause errors that end by themselves, so few are logged. */
+  /** Leader changes cause transient errors, so logging is rate-limited. */
   private warn(error: string): void {
     const { name, environment } = this.options;
     const nowMs = environment.clock.monotonicMs();
@@ -222,7 +222,7 @@ export class MirrorFetchers implements FetcherOwner {
     environment.logger.warn({ mirror: name, reason: error }, 'partitions cannot be mirrored at present');
   }
 
-  /** The backoff grows while rounds follow each other. */
+  /** The backoff grows with consecutive rounds. */
   private alignSoon(partition: MirroredPartition): void {
     const { clock } = this.options.environment;
     this.waiting.add(partition);
@@ -292,7 +292,7 @@ export class MirrorFetchers implements FetcherOwner {
     }
   }
 
-  /** Offsets and epochs are requested by the topic's name, so they may be those of a topic that was just created anew. */
+  /** Offsets and epochs are requested by topic name, so they may belong to a topic that was just recreated. */
   private async confirmed(outcomes: Map<MirroredPartition, AlignmentOutcome>): Promise<typeof outcomes> {
     const { definition, environment } = this.options;
     const failed = [...outcomes.keys()].filter((partition) => outcomes.get(partition)!.kind === 'failed');

@@ -39,7 +39,7 @@ export function locate(
 }
 
 function clusterOutcome({ clusterId, brokers }: MetadataResponse, expected: string): AlignmentOutcome | null {
-  // A broker of a ZooKeeper cluster knows no topics until the controller has told it.
+  // A ZooKeeper-mode broker has no topics until it receives metadata from the controller.
   if (brokers.length === 0) return { kind: 'retry', error: 'The source has no metadata yet.' };
   if (clusterId === expected) return null;
   return { kind: 'retry', error: `The source's address belongs to cluster ${clusterId}, not to ${expected}.` };
@@ -63,7 +63,7 @@ function topicOutcome(
   return { kind: 'failed', reason: 'recreated', message };
 }
 
-/** With the same topic ID, the broker that responded only lags behind. */
+/** If the topic ID matches, the responding broker merely has stale metadata. */
 function missingPartition({ topic, name }: MirroredPartition): AlignmentOutcome {
   if (topic.sourceId !== null) return retryAfter(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `${name} at the source`);
   return {

@@ -3,7 +3,7 @@ import { assert } from '../../engine/base/assert.ts';
 import type { TopicId } from '../../engine/base/brands.ts';
 import type { FailureReason, PartitionFailure } from '../../engine/protocol/mirror-report.ts';
 
-/** What the partitions of a mirrored topic share. */
+/** State shared by a mirrored topic's partitions. */
 export interface FetchedTopic {
   readonly name: string;
   readonly id: TopicId;
@@ -15,7 +15,7 @@ export interface FetchedTopic {
   tombstoneRetentionMs: number | null;
   copiedBytes: number;
   readonly partitions: Map<number, MirroredPartition>;
-  /** Those of the partitions that have failed. */
+  /** The failed partitions, by reason. */
   readonly failed: Map<FailureReason, Set<MirroredPartition>>;
 }
 
@@ -48,9 +48,9 @@ const firstCopyGraceMs = 60_000;
 export class MirroredPartition {
   readonly topic: FetchedTopic;
   readonly index: number;
-  /** The leader epoch here. A new one gets a new object. */
+  /** The local leader epoch. Each epoch gets a new instance. */
   readonly leaderEpoch: number;
-  /** The log here, as of the leader's last response. */
+  /** The local log's offsets, as of the leader's last response. */
   logStartOffset = 0;
   endOffset = 0;
   /** The source's log start offset and high watermark, as of its last response. */
@@ -69,14 +69,14 @@ export class MirroredPartition {
   skippedOffsets = 0;
   /** The offset of the mirror's start time. Earlier records are not needed. */
   startTimeOffset = 0;
-  /** Since when the source has not listed the topic. */
+  /** When the topic disappeared from the source's metadata. */
   absentSinceMs: number | null = null;
   private current: MirrorPartitionState = 'LOG_ALIGNMENT';
   private lastFailure: PartitionFailure | null = null;
   /** The log has all that the source had at this time. */
   private caughtUpMs: number;
   private isTimeKnown = false;
-  /** The topic's, or a lower one that the current lag has already exceeded. */
+  /** The topic's value, or an earlier, lower one that the lag has already exceeded. */
   private tombstoneRetentionMs: number | null;
   /** The source's high watermark at an earlier time, which the log has not reached yet. */
   private target: { readonly offset: number; readonly atMs: number } | null = null;
@@ -157,8 +157,8 @@ export class MirroredPartition {
   }
 
   /**
-   * Without stored progress, the time of the last catch-up is estimated: the log has all that was written before its
-   * newest record, and a first copy has missed nothing from before its start. A timestamp in the future proves nothing.
+   * Without stored progress, the last catch-up time is estimated from the newest record's timestamp, or from the start
+   * of the initial copy. Future timestamps are ignored.
    */
   described(logStartOffset: number, endOffset: number, maxTimestampMs: number): void {
     if (!this.isTimeKnown && maxTimestampMs >= 0) {
@@ -203,7 +203,7 @@ export class MirroredPartition {
     return nowMs - this.caughtUpMs > Math.max(tombstoneRetentionMs, this.isFirstCopy ? firstCopyGraceMs : 0);
   }
 
-  /** An empty log misses nothing of the time before. */
+  /** An empty log cannot have missed earlier tombstones. */
   beginsCopy(nowMs: number): void {
     if (this.endOffset > this.logStartOffset || this.topic.tombstoneRetentionMs === null) return;
     this.caughtUpMs = nowMs;
@@ -211,8 +211,8 @@ export class MirroredPartition {
   }
 
   /**
-   * The log agrees with the source's. Returns false if it stays failed: a source that lost records can grow past this
-   * log again, and without a new leader epoch nothing would show that its records are others.
+   * Marks the log as aligned with the source. Returns false if it stays failed: a source that lost records can grow
+   * past this log again, and without a new leader epoch the divergence would be undetectable.
    */
   aligned(): boolean {
     assert(this.lastFailure?.reason !== 'compacted', 'mirror: a log that may lack tombstones is aligned');
@@ -223,7 +223,7 @@ export class MirroredPartition {
     return true;
   }
 
-  /** It must be aligned before it is fetched again. A failed partition stays failed until then. */
+  /** Requires realignment before the next fetch. A failed partition stays failed until then. */
   interrupted(error: string | null): void {
     this.error = error;
     if (this.current === 'MIRRORING') this.enter('LOG_ALIGNMENT', null);

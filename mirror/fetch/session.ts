@@ -3,7 +3,7 @@ import type { RequestOf } from '../../client/api.ts';
 import type { apiKey } from '../../engine/protocol/api-table.ts';
 import type { Located } from './alignment.ts';
 
-/** One stay of a partition in a session. Responses that were requested for an earlier stay are ignored. */
+/** One membership of a partition in a session. Responses for an earlier membership are ignored. */
 export interface SessionMember extends Located {
   /** It is ahead of the log while an append is in flight. */
   fetchOffset: number;
@@ -22,7 +22,7 @@ export class MirrorSession {
   private readonly sent = new Map<string, SessionMember>();
   private readonly changed = new Set<string>();
   private id = 0;
-  /** 0: the next request begins a session, and names everything. */
+  /** With 0, the next request is a full fetch that creates a session. */
   private epoch = 0;
 
   constructor(usesIds: boolean) {
@@ -56,7 +56,7 @@ export class MirrorSession {
     this.changed.add(key);
   }
 
-  /** The member that a partition of the last response is for, if it is still one. */
+  /** The member for a partition in the last response, unless it has since left. */
   memberOf(
     { topic, topicId }: { readonly topic: string; readonly topicId: string },
     index: number,
@@ -91,7 +91,7 @@ export class MirrorSession {
     return { sessionId: this.id, sessionEpoch: this.epoch, topics, forgottenTopicsData };
   }
 
-  /** A source that has no room for sessions responds with 0. Then each request names everything. */
+  /** A source with a full session cache returns ID 0, in which case every request is a full fetch. */
   onResponse(sessionId: number): void {
     this.id = sessionId;
     this.epoch = sessionId === 0 ? 0 : (this.epoch % 0x7fffffff) + 1;

@@ -5,7 +5,7 @@ import { restoreEpochStep } from '../../engine/base/restore.ts';
 import { partitionFailureShape } from '../../engine/protocol/mirror-report.ts';
 import type { MirroredPartition, PartitionProgress } from './partition.ts';
 
-/** A topic that is copied again has another start, and one that is adopted again has a much higher leader epoch. */
+/** A topic that is copied again has a different start time, and a readopted one has a much higher leader epoch. */
 interface ProgressRecord extends PartitionProgress {
   readonly topicId: string;
   readonly startMs: number;

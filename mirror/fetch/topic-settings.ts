@@ -1,4 +1,4 @@
-/** What the fetchers take from a mirrored topic's configs. The coordinator sets each of them explicitly. */
+/** The topic configs that the fetchers use. The coordinator sets each of them explicitly. */
 import { mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
 import type { FetchedTopic } from './partition.ts';

@@ -1,4 +1,4 @@
-/** Which of the source's ACLs a mirror creates here, and which it deletes again. Pure. */
+/** Plans which of the source's ACLs a mirror creates and deletes locally. Pure. */
 import { aclKey } from '../../client/acls.ts';
 import { fields } from '../../engine/base/json-shapes.ts';
 import type { Selection } from '../../engine/base/mirror-selection.ts';
@@ -18,9 +18,9 @@ import type { Findings } from './findings.ts';
 /** The topics or groups of a mirror. */
 export interface MirroredNames {
   readonly isSelected: Selection;
-  /** Those that exist, sorted. */
+  /** The existing mirrored names, sorted. */
   readonly names: readonly string[];
-  /** This cluster's own, sorted. No copied ACL may apply to them. */
+  /** The local, unmirrored names, sorted. No copied ACL may apply to them. */
   readonly outside: readonly string[];
   /** The mirror selects every name with one of these prefixes, including those that do not exist yet. */
   readonly prefixes: readonly string[];
@@ -30,7 +30,7 @@ export interface AclScope {
   readonly topics: MirroredNames;
   /** Null if the mirror copies no groups. */
   readonly groups: MirroredNames | null;
-  /** The mirror is of level 1, so it may have set fences without a mark. */
+  /** Set for level 1 mirrors, which did not mark their fences. */
   readonly mayHaveUnmarkedFences?: boolean;
 }
 
@@ -61,7 +61,7 @@ function prefixOf(acl: AclContent): string | null {
   return acl.patternType === aclPattern.prefixed ? acl.resourceName : null;
 }
 
-/** Those of the names to which the ACL applies. */
+/** The names that the ACL applies to. */
 function matchedBy(acl: AclContent, sorted: readonly string[]): string[] {
   const prefix = prefixOf(acl) ?? acl.resourceName;
   let [low, high] = [0, sorted.length];
@@ -90,8 +90,8 @@ export function concernsMirror(acl: AclContent, scope: AclScope): boolean {
 }
 
 /**
- * Whether the ACL could change somebody's access to what is not mirrored. With `allow.everyone.if.no.acl.found`, one for
- * all groups or transactional IDs would lock out the applications of this cluster's own topics.
+ * Whether the ACL could affect unmirrored resources. With `allow.everyone.if.no.acl.found`, a wildcard ACL on groups or
+ * transactional IDs would lock out this cluster's own applications.
  */
 function reachesOutside(acl: AclContent, scope: AclScope): boolean {
   const [prefix, mirrored] = [prefixOf(acl), namesFor(acl, scope)];
@@ -142,8 +142,8 @@ function wantedAcls(source: readonly AclContent[], local: readonly AclContent[],
 }
 
 /**
- * ACLs do not say who created them, so an ACL is deleted here only if the mirror has created it, or seen it at the
- * source. Others that the source lacks are reported, because they may be an operator's own.
+ * ACLs have no owner, so a local ACL is deleted only if the mirror created it or saw it at the source. Other extra ACLs
+ * are only reported, because an operator may have added them.
  */
 export class AclPlanner {
   private readonly copied: MirrorTable<object>;
@@ -180,7 +180,7 @@ export class AclPlanner {
       if (!localKeys.has(key) || (sourceKeys.has(key) && !mayBeNeeded)) copied.set(key, {});
     }
     findings.count = wanted.size;
-    // No step in between allows more than the source does. DENY has the lower code.
+    // Order the changes so that no intermediate state allows more than the source. DENY has the lower code.
     return {
       create: create.sort((a, b) => a.permissionType - b.permissionType),
       remove: remove.sort((a, b) => b.permissionType - a.permissionType),

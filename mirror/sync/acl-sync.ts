@@ -35,7 +35,7 @@ function selectedPrefixes(include: readonly string[], exclude: readonly string[]
   return include.flatMap((pattern) => /^((?:[\w-]|\\\.)*)\.\*$/.exec(pattern)?.[1]?.replaceAll('\\', '') ?? []);
 }
 
-/** A topic that was promoted is this cluster's own. */
+/** Promoted topics no longer count as mirrored. */
 async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
   const { definition, options } = context;
   const { topics } = await listSource(context, null);
@@ -47,7 +47,7 @@ async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
     .filter(({ isInternal }) => !isInternal)
     .map(({ name }) => name)
     .filter(isOther);
-  // This thread may not know the topics yet that the mirror has just created.
+  // This thread's metadata may not yet include topics that the mirror just created.
   const mirrors = await mirrorsOfTopics(context.local, others.filter(isSelected));
   const outside = new Set(others.filter((name) => mirrors.get(name) !== options.name));
   const names = new Set([...own.keys(), ...topics.keys().filter(isSelected)]).difference(outside);

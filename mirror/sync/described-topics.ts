@@ -14,7 +14,7 @@ export interface ListedTopic {
   readonly id: string | null;
   readonly partitionCount: number;
   readonly replicationFactor: number;
-  /** 0 if the cluster does not tell. */
+  /** 0 if the cluster does not report epochs. */
   readonly maxLeaderEpoch: number;
   readonly hasOfflinePartitions: boolean;
 }
@@ -26,7 +26,7 @@ export interface ListedCluster {
   readonly topics: ReadonlyMap<string, ListedTopic>;
 }
 
-/** Responses have about 2 KB for each topic, and a change of all their configs stays below the controller's limit. */
+/** Responses take about 2 KB per topic, and altering this many topics' configs stays below the controller's limit. */
 export const resourcesPerRequest = 200;
 
 /** Each task begins with Metadata, so an unreachable source is reported after this time. */

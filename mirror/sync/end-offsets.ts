@@ -1,4 +1,4 @@
-/** Whether the source's logs stand still, and all their records are here. */
+/** Checks that the source's logs have stopped growing and are fully mirrored. */
 import { isError, type Outcome, partitionName } from '../../client/ask-leaders.ts';
 import type { FoundOffset, OffsetRequest } from '../../client/list-offsets.ts';
 import { mirrorNameKey } from '../../engine/base/mirror.ts';
@@ -15,14 +15,14 @@ type End = Outcome<FoundOffset>;
 
 export class EndOffsets {
   private readonly context: SyncContext;
-  /** The source's high watermarks by partition, when each was first seen, and whether it has replaced another. */
+  /** The source's high watermarks by partition, with when each was first seen and whether it has moved. */
   private readonly ends = new Map<string, { offset: number; sinceMs: number; hasMoved: boolean }>();
 
   constructor(context: SyncContext) {
     this.context = context;
   }
 
-  /** The quiet time starts again with the next check. */
+  /** Restarts the quiet period at the next check. */
   reset(): void {
     this.ends.clear();
   }

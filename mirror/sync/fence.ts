@@ -71,7 +71,7 @@ function withoutAcls(acls: readonly AclContent[], topics: readonly string[]): st
 
 /** Returns whether an ACL was missing. Throws FatalSyncError if the source cannot be fenced. */
 export async function fenceSource(context: SyncContext, names: readonly string[]): Promise<boolean> {
-  // A waived topic may have been deleted there.
+  // A waived topic may have been deleted at the source.
   const listed = (await listSource(context, names)).topics;
   const topics = names.filter((name) => listed.get(name)?.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   try {
@@ -129,8 +129,8 @@ export async function unfenceSource(
 }
 
 /**
- * A failback adopts topics that an earlier promotion has fenced. They are read-only now, and must open with the next.
- * An unmarked DENY may be the operator's own or a fence of level 1, so it stays only if the source has it too.
+ * A failback adopts topics fenced by an earlier promotion. They are now read-only, and must be writable after the next
+ * promotion. An unmarked DENY may be the operator's or a level 1 fence, so it is kept only if the source has it too.
  */
 export async function removeLocalFence(context: SyncContext, topics: ReadonlyMap<string, unknown>): Promise<void> {
   const { name: mirror, logger } = context.options;

@@ -29,7 +29,7 @@ export class Findings {
   missingCount = 0;
   /** A run failed as a whole, which is one of the blockers. */
   hasFailed = false;
-  /** Something could not be copied for a reason that may pass within moments, such as records that are on their way. */
+  /** Something could not be copied for a transient reason, such as records still in flight. */
   isEarly = false;
   private entries: Entry[] = [];
   private subject: FindingSubject = {};
@@ -46,7 +46,7 @@ export class Findings {
     return sentencesOf(this.having('refuse', 'block', 'skip'));
   }
 
-  /** Those that waiting cannot fix come first. */
+  /** Permanent blockers come first. */
   get blockers(): string[] {
     return sentencesOf(this.having('refuse', 'block', 'wait'));
   }
@@ -83,7 +83,7 @@ export class Findings {
     this.add('block', sentence);
   }
 
-  /** The same, and only an operator can fix it. */
+  /** Like `block`, for problems that only an operator can fix. */
   refuse(sentence: string): void {
     this.add('refuse', sentence);
   }

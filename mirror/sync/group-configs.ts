@@ -24,7 +24,7 @@ export class GroupConfigs {
     this.context = context;
   }
 
-  /** `groups` are the source's that the mirror selects. */
+  /** `groups` are the source groups that the mirror selects. */
   async copy(groups: readonly ListedGroup[], findings: Findings): Promise<void> {
     const { context } = this;
     const configured = await context.fromSource((source) => configuredGroups(source, groups));
@@ -45,7 +45,7 @@ export class GroupConfigs {
             findings,
           );
         } else if (configs.code !== errorCode.INVALID_REQUEST) {
-          // That error is Kafka 3's, whose groups have no configs.
+          // The ignored error comes from Kafka 3, which has no group configs.
           findings.skip(`The configs of group ${group} cannot be described at the source: ${configs.message}`);
         }
       });

@@ -71,7 +71,7 @@ export class GroupSync {
     const isRenewal = kind === 'periodic' && performance.now() - this.renewedAtMs > renewalIntervalMs;
     const rule = kind === 'final' ? 'differences' : isRenewal ? 'renewal' : 'changes';
     if (rule === 'changes') {
-      // The logs of idle groups need not be looked at.
+      // Skip the log lookups for idle groups.
       for (const [group, all] of positions) positions.set(group, this.copied.changedIn(group.groupId, all));
     }
     await this.write(await this.clamp(positions, own, findings), here, rule, findings);
@@ -147,7 +147,7 @@ export class GroupSync {
     }
   }
 
-  /** A promotion repeats nothing, but the state of single records cannot be read from the source. */
+  /** A promotion must not redeliver records, but per-record state cannot be read from the source. */
   private async checkRepeats(group: string, positions: readonly PartitionPosition[], findings: Findings) {
     const count = await this.context.fromSource((source) => countFinished(source, group, positions));
     if (count === 0) return;
@@ -206,13 +206,14 @@ export class GroupSync {
       await findings.about({ group: groupId }).attempt(`The offsets of group ${groupId} are not copied`, async () => {
         const here = localGroups.get(groupId);
         const isActive = here !== undefined && (await hasMembers(context.local, here));
-        // The offsets of share groups and active groups do not expire, and setting a start offset forgets its deliveries.
+        // The offsets of share groups and active groups do not expire, and setting a start offset discards delivery
+        // state.
         const ownRule = rule === 'renewal' && (isActive || isShareGroup(group)) ? 'changes' : rule;
         const local =
           here === undefined && isShareGroup(group)
             ? []
             : (await readPositions(context.local, group, () => true)).positions;
-        // Start offsets have no metadata that would tell a truncation from a replay.
+        // Start offsets have no metadata to distinguish a truncation from a replay.
         const { write, kept } = copied.plan(groupId, wanted, local, ownRule, !isShareGroup(group));
         if (kept.length > 0) findings.skip(`Group ${groupId} keeps the offsets that it has committed here.`);
         const unwritten = new Set(isActive ? write : []);

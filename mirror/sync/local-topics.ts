@@ -100,7 +100,7 @@ export async function createTopic(
     { topics: [topic], timeoutMs },
     { controller: true },
   );
-  // The broker's metadata may lag behind the last run. The next run sees whose topic it is.
+  // The broker's metadata may lag behind the last run. The next run determines who owns the topic.
   if (topics[0]!.errorCode === errorCode.TOPIC_ALREADY_EXISTS) return false;
   throwIfError(topics[0]!.errorCode, `topic ${source.name}`, topics[0]!.errorMessage);
   await addPartitions(context, source, topic.numPartitions);
@@ -126,7 +126,7 @@ export async function addPartitions(context: SyncContext, source: ListedTopic, c
     next = Math.min(partitionCount, next + partitionsPerRequest);
     const request = { topics: [{ name, count: next, assignments: null }], timeoutMs, isFromMirror: true as const };
     const [result] = (await context.local.call(apiKey.CreatePartitions, request, { controller: true })).results;
-    // The topic has that many already.
+    // The topic already has that many partitions.
     if (result!.errorCode === errorCode.INVALID_PARTITIONS) continue;
     throwIfError(result!.errorCode, `topic ${name}`, result!.errorMessage);
   }

@@ -1,4 +1,4 @@
-/** Notices consumers that commit without joining their group, and so never show as members. Pure. */
+/** Detects standalone consumers, which commit offsets without joining their group. Pure. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import type { PartitionPosition } from '../../operations/mirror/group-positions.ts';
 
@@ -21,7 +21,7 @@ export class OffsetActivity {
     this.seen.set(group, new Map(entries));
   }
 
-  /** Why these observed offsets may not be final; null if they are. Nobody has joined a group without a protocol type. */
+  /** Why the observed offsets may not be final, or null. A group without a protocol type has never had members. */
   blocker(
     { groupId, protocolType }: { readonly groupId: string; readonly protocolType: string },
     positions: readonly PartitionPosition[],

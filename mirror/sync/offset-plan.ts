@@ -63,7 +63,7 @@ export class CopiedOffsets {
     return groups;
   }
 
-  /** Those of the source's offsets that have changed since they were copied, or were clamped or not written then. */
+  /** The source offsets that have changed since they were copied, or that were clamped or skipped then. */
   changedIn(group: string, positions: readonly PartitionPosition[]): PartitionPosition[] {
     return positions.filter((position) => {
       const last = this.table.get(keyOf(group, position));
@@ -71,7 +71,10 @@ export class CopiedOffsets {
     });
   }
 
-  /** `allowsReplay`: a lower offset here stays until the source's changes, because somebody has chosen it. */
+  /**
+   * With `allowsReplay`, a lower local offset counts as a deliberate reset, and is kept until the source's offset
+   * changes.
+   */
   plan(
     group: string,
     wanted: readonly PartitionPosition[],

@@ -8,7 +8,10 @@ import { type ListedTopic, listTopics } from './described-topics.ts';
 import type { Findings } from './findings.ts';
 import type { SyncContext } from './sync-context.ts';
 
-/** How much of the lead in epochs the source's elections may use up. A source that adopts its topic uses all at once. */
+/**
+ * How much of the epoch lead the source's elections may consume. A source that adopts its topic consumes all of it at
+ * once.
+ */
 export const epochTolerance = mirrorEpochLead / 8;
 
 export async function checkPartitions(

@@ -20,7 +20,7 @@ export class PromotionScope {
     this.waivedGroups = new Set(waived?.groups);
   }
 
-  /** What has no subject concerns every promotion. */
+  /** A finding without a subject applies to every promotion. */
   readonly needs = ({ topic, group }: FindingSubject): boolean => {
     if (group !== undefined && this.waivedGroups.has(group)) return false;
     return topic === undefined || (this.includes(topic) && !this.waivedTopics.has(topic));

@@ -30,22 +30,22 @@ const maxConsumers = 2000;
 /** The client of one consumer. It is closed with the consumer. */
 export interface LastingClient {
   readonly client: Client;
-  /** The address by which brokers know it; null if they see only the gateway's. */
+  /** The address forwarded to brokers; null if they see only the gateway's. */
   readonly address: string | null;
-  /** From now on it authenticates with the credentials of the current request. */
+  /** Switches to the current request's credentials. */
   renew(): void;
 }
 
 /** Limits of one read. Records may be empty, so bytes alone do not limit it. */
 export interface ReadLimits {
-  /** Of keys and values. One record is always read. */
+  /** Counts keys and values. At least one record is always read. */
   readonly maxBytes: number;
   readonly maxRecords: number;
 }
 
 export const usualReadLimits: ReadLimits = { maxBytes: 16 * 1024 * 1024, maxRecords: 100_000 };
 
-/** A member of a group that a caller controls by requests. */
+/** A group member that a caller controls over HTTP. */
 export class Consumer {
   readonly settings: ConsumerSettings;
   readonly connection: LastingClient;
@@ -102,7 +102,7 @@ export class Consumer {
   }
 
   async #open(what: Pick<ReaderSettings, 'topics' | 'partitions'> | null): Promise<void> {
-    // A request may have waited for its turn behind the one that removed the consumer.
+    // This request may have been queued behind the one that deleted the consumer.
     if (this.#isClosed) throw new HttpError(40403, 'Consumer instance not found.');
     const before = this.#reader;
     this.#reader = null;
@@ -112,7 +112,7 @@ export class Consumer {
     this.#reader = what === null ? null : this.connection.client.reader({ ...what, ...common });
   }
 
-  /** Ends with the record that reaches a limit. */
+  /** Stops after the record that reaches a limit. */
   async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ReadRecord[]> {
     const reader = this.#needReader();
     const taken: ReadRecord[] = [];
@@ -124,14 +124,14 @@ export class Consumer {
       if (record === undefined) break;
       taken.push(record);
       bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-      // Records that have arrived are returned at once.
+      // Once some records have been read, do not wait for more.
       waitMs = 0;
       await breaks.take();
     }
     return taken;
   }
 
-  /** The next read begins with these again. */
+  /** Seeks back, so that the next read returns these records again. */
   putBack(records: readonly ReadRecord[]): void {
     const reader = this.#needReader();
     const firsts = new Map(records.toReversed().map((record) => [partitionName(record), record]));
@@ -170,7 +170,7 @@ export class Consumer {
   }
 }
 
-/** The consumers that callers have made here. */
+/** The consumers created on this gateway. */
 export class Consumers implements AsyncDisposable {
   readonly #all = new Map<string, Consumer>();
   readonly #sweep: NodeJS.Timeout;
@@ -226,7 +226,7 @@ export class Consumers implements AsyncDisposable {
   #closeIdle(): void {
     const nowMs = performance.now();
     for (const consumer of this.#all.values()) {
-      // A consumer that cannot leave its group is removed from it when its session ends.
+      // If leaving the group fails, the session timeout removes the member.
       if (nowMs - consumer.usedAtMs > idleMs) this.remove(consumer).catch(() => undefined);
     }
   }

@@ -27,7 +27,7 @@ export const production = object({
 
 type Production = ValueOf<typeof production>;
 
-/** Writes records, to one partition if the address names it. Responds to each, with an error for those that failed. */
+/** Produces records, to a specific partition if the URL names one. Returns a result or error per record. */
 export async function produce(services: RestServices, call: Call<Production>, partition?: number): Promise<Reply> {
   const { payloads } = services;
   const topic = call.part('topic');
@@ -58,7 +58,7 @@ async function schemaFor(
   { topic, part }: { readonly topic: string; readonly part: 'key' | 'value' },
 ): Promise<SchemaVersion | null> {
   const schemaType = schemaTypeOf[format];
-  // A record without a value deletes what has its key.
+  // No schema is needed if all records omit this part, as tombstones do.
   if (schemaType === undefined || body.records.every((record) => record[part] === undefined)) return null;
   const subject = `${topic}-${part}`;
   const [id, schema] = [body[`${part}_schema_id`], body[`${part}_schema`]];
@@ -80,7 +80,7 @@ async function deliverAll(producer: Producer, records: readonly ProducerRecord[]
       throw error;
     });
     deliveries.push(delivery);
-    // A failure is reported below, when all were sent.
+    // Failures are reported below, after all records have been sent.
     delivery.catch(() => undefined);
     await breaks.take();
   }
@@ -105,7 +105,7 @@ function described(outcome: Outcome) {
   return { partition: null, offset: null, error_code: code ?? otherwise, error };
 }
 
-/** Programs that only look at the status learn that they may not write. */
+/** Reflects authorization failures in the status, for clients that check nothing else. */
 function statusOf(offsets: readonly { readonly error_code: number | null }[]): number {
   const codes = new Set(offsets.map(({ error_code: code }) => code));
   if (codes.has(40101)) return 401;

@@ -1,6 +1,6 @@
 /**
- * A consumer's connections have the address of the caller that created it. If its user comes from another address, ACLs
- * with a host may decide otherwise, so the brokers are asked through that caller's own client. Both throw KafkaError.
+ * A consumer's connections carry its creator's address. Host-based ACLs may differ if the user later calls from another
+ * address, so permissions are rechecked with that caller's own client. Both functions throw KafkaError.
  */
 import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';

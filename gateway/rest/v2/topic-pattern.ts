@@ -2,7 +2,7 @@ import { RE2JS, RE2JSSyntaxException } from 're2js';
 import type { NamePattern } from '../../../client/reader.ts';
 import { HttpError } from '../../http/http-error.ts';
 
-/** A regular expression for whole names, matched in time that grows only with the text. Throws HttpError. */
+/** Compiles a pattern for whole topic names, which matches in linear time. Throws HttpError. */
 export function compileTopicPattern(text: string): NamePattern {
   try {
     const compiled = RE2JS.compile(text);

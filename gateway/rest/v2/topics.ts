@@ -18,10 +18,10 @@ export interface RestServices {
   readonly payloads: Payloads;
 }
 
-/** They name the format of keys and values. */
+/** The content type selects the format of keys and values. */
 const bodyTypes = embeddedFormats.map(contentTypeOf);
 
-/** Topics, their partitions, and the writing of records. */
+/** Routes for topics, partitions and producing. */
 export function topicRoutes(services: RestServices): Route[] {
   return [
     {

@@ -31,7 +31,6 @@ const fields = [
 ] as const;
 const query = Object.fromEntries(fields.map((name) => [name, 'string'])) as Record<string, 'string'>;
 
-/** Permissions of clients. */
 export function aclRoutes(services: RestServices): Route[] {
   return [
     {

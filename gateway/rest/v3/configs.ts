@@ -21,17 +21,17 @@ const alterationOfTopics = object({
   validate_only: optional(flag),
 });
 
-/** A kind of resource with configs: the beginning of its routes, and its name in responses. */
+/** A resource type with configs, including its route prefix and its kind in responses. */
 interface Configured {
   readonly path: string;
   readonly kind: string;
   readonly type: ConfigResource['type'];
-  /** The resource's name in a request; empty for all brokers together. */
+  /** The resource name in a request; empty for the cluster-wide broker defaults. */
   readonly nameIn: (request: ClusterCall) => string;
-  /** Where the resource is among the others. */
+  /** The path segments of the resource's URL. */
   readonly linksOf: (name: string) => readonly string[];
   readonly fieldsOf: (name: string) => object;
-  /** Only the names of configs that were set are known. */
+  /** Only configs that are set can be listed, so any name is accepted. */
   readonly hasAnyName?: true;
 }
 
@@ -70,7 +70,7 @@ const sources: Readonly<Record<number, string>> = {
   [configSource.brokerLogger]: 'DYNAMIC_BROKER_LOGGER_CONFIG',
 };
 
-/** Configurations of topics, of brokers, and of all brokers. */
+/** Topic, broker and cluster-wide configs. */
 export function configRoutes(services: RestServices): Route[] {
   // A dash stands for all topics, or all brokers, so these routes come first.
   return [
@@ -190,7 +190,7 @@ function changesOf(data: readonly ValueOf<typeof entry>[]): Required<Pick<Config
   return { set, remove: data.filter(({ operation }) => operation === 'DELETE').map(({ name }) => name) };
 }
 
-/** Brokers accept unknown names, which then do nothing. Throws HttpError. */
+/** Rejects unknown config names, which brokers would accept and ignore. Throws HttpError. */
 async function needKnown(
   request: ClusterCall,
   configured: Configured,
@@ -200,7 +200,7 @@ async function needKnown(
   if (configured.hasAnyName === true) return;
   const configs = await configsOf(request, configured, resource);
   const names = new Set(configs.map(({ name }) => name));
-  // Those of one listener are only listed when they are set.
+  // Listener-prefixed configs are listed only when they are set.
   const unknown = [...set.keys(), ...remove].find((name) => !names.has(name) && !name.startsWith('listener.name.'));
   if (unknown !== undefined) throw new HttpError(404, `Config ${unknown} cannot be found for ${resource}.`);
 }
@@ -226,7 +226,7 @@ async function describedConfigs(request: ClusterCall, configured: Configured, na
   return (await configsOf(request, configured, name)).map((each) => described(request, configured, name, each));
 }
 
-/** Of one topic after the other, because a cluster may have many. */
+/** Streams one topic at a time, because a cluster may have many. */
 async function* configsOfAllTopics(request: ClusterCall): AsyncGenerator<object[], void, void> {
   for (const { name } of (await request.client.admin.listTopics()).visible) {
     try {

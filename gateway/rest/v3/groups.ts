@@ -126,8 +126,7 @@ function describedAssignment(
 }
 
 /**
- * What a group has committed outlives its topics for a while. Brokers may learn of a topic late, so a client would ask
- * for its offsets again and again.
+ * Committed offsets briefly outlive their topics. Skip those, because the client would keep retrying an unknown topic.
  */
 async function withoutDeleted(client: Client, committed: readonly GroupOffset[]): Promise<GroupOffset[]> {
   const names = new Set(committed.map(({ topic }) => topic));

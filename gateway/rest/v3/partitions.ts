@@ -9,7 +9,7 @@ import { type ClusterCall, numberIn, ofCluster, topicNamed } from './services.ts
 
 const one = '/clusters/:cluster/topics/:topic';
 
-/** Partitions, replicas and moves. */
+/** Partitions, replicas and reassignments. */
 export function partitionRoutes(services: RestServices): Route[] {
   return [
     ...replicaRoutes(services),

@@ -8,7 +8,7 @@ import { subjectBy, subjectStrategies } from './subject-strategies.ts';
 const schemaTypes: Readonly<Record<string, SchemaType>> = { AVRO: 'AVRO', JSONSCHEMA: 'JSON', PROTOBUF: 'PROTOBUF' };
 const typeOfSchema = { AVRO: 'AVRO', JSON: 'JSONSCHEMA', PROTOBUF: 'PROTOBUF' } as const;
 const plainTypes = ['BINARY', 'JSON', 'STRING'];
-/** An unknown one only fails its own record, so the shape takes any text. */
+/** Accepts any string, so that an unknown type fails only its own record. */
 const typeName: Shape<string> = {
   ...text,
   schema: { type: 'string', enum: [...plainTypes, ...Object.keys(schemaTypes)] },
@@ -22,7 +22,7 @@ export const recordData = object({
   schema_id: optional(int32),
   schema_version: optional(int32),
   schema: optional(text),
-  /** Which message of a Protobuf schema the data is; otherwise the first. Confluent's proxy lacks this field. */
+  /** Selects the Protobuf message, by default the first. Confluent's proxy lacks this field. */
   message_indexes: optional(listOf(int32, 1, 100)),
   data: anything,
 });
@@ -35,7 +35,7 @@ export interface EncodedData {
   readonly described: object | undefined;
 }
 
-/** Throws HttpError if the data does not fit what the caller says about it. */
+/** Throws HttpError if the data does not match its declared type or schema. */
 export async function encodedData(
   payloads: Payloads,
   given: Given | undefined,
@@ -58,7 +58,7 @@ export async function encodedData(
 
 const ofSchema = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema'] as const;
 
-/** What could only be left out is refused, because the record would not be what its writer means. */
+/** Rejects conflicting fields, because ignoring one would write a record that the caller did not intend. */
 function refuseContradictions(given: Given, type: string | undefined): void {
   if (type !== undefined && !plainTypes.includes(type) && schemaTypes[type] === undefined)
     throw new HttpError(400, `unknown type: ${given.type}`);
@@ -71,7 +71,7 @@ function refuseContradictions(given: Given, type: string | undefined): void {
     throw new HttpError(400, "Only one of 'schema_id', 'schema_version' or 'schema' can be used.");
 }
 
-/** Null for data without a schema. Without a type that is the case if the subject has none. */
+/** Returns null for schemaless data. Without an explicit type, data is schemaless if the subject has no schema. */
 async function schemaFor(
   payloads: Payloads,
   given: Given,
@@ -81,7 +81,7 @@ async function schemaFor(
   if (type !== undefined && plainTypes.includes(type)) return null;
   const { schema_id: id, schema_version: version, schema } = given;
   const schemaType = type === undefined ? undefined : schemaTypes[type];
-  // An id says all.
+  // With a schema ID, the subject name strategy is irrelevant.
   const strategy = id === undefined ? (given.subject_name_strategy ?? 'TOPIC_NAME') : 'TOPIC_NAME';
   const subject = given.subject ?? subjectBy(strategy, of, schema, schemaType ?? 'AVRO');
   const isChosen = type !== undefined || ofSchema.some((name) => given[name] !== undefined);

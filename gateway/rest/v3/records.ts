@@ -14,7 +14,7 @@ import { type Begun, responsesInOrder } from './responses-in-order.ts';
 import { type ClusterCall, ofCluster } from './services.ts';
 
 const maxEntries = 10_000;
-/** Of one stream, while they are on their way. */
+/** The limits on a stream's in-flight records. */
 const inOneStream = { maxItems: 1000, maxSize: 1024 * 1024 };
 const ofRecord = {
   partition_id: optional(int32),
@@ -32,7 +32,7 @@ interface Response {
   readonly [field: string]: unknown;
 }
 
-/** Writes records to a topic: one; a stream of many in one body; or a batch with a response for each. */
+/** Produces a single record, a stream of records in one body, or a batch with a result per record. */
 export function recordRoutes(services: RestServices): Route[] {
   return [
     withBody(newRecord, {
@@ -55,7 +55,7 @@ export function recordRoutes(services: RestServices): Route[] {
         for (const entry of entries) {
           const { response } = await write(services, request, producer, () => entry);
           begun.push(response);
-          // A failure of our own is thrown below, when all were sent.
+          // Internal errors are thrown below, after all records have been sent.
           response.catch(() => undefined);
         }
         const responses = await Promise.all(begun);
@@ -71,7 +71,7 @@ export function recordRoutes(services: RestServices): Route[] {
   ];
 }
 
-/** The responses name their records by these. Throws HttpError. */
+/** Validates the IDs that correlate records with their results. Throws HttpError. */
 function checkedIds(ids: readonly unknown[]): string[] {
   const refused = (reason: string) => new HttpError(42208, `Error: the batch is invalid: ${reason}`);
   if (ids.length === 0 || ids.length > maxEntries) throw refused(`it must have 1 to ${maxEntries} entries`);
@@ -136,7 +136,7 @@ function recordIn(json: string): ValueOf<typeof newRecord> {
   }
 }
 
-/** Sends a record. Resolves when that is done, so that records keep their order; `response` when the broker has it. */
+/** Resolves once the record is queued, which preserves the order. `response` resolves when it is acknowledged. */
 async function write(
   { payloads }: RestServices,
   { call, cluster }: ClusterCall,
@@ -171,7 +171,7 @@ async function write(
   }
 }
 
-/** Throws errors that the caller has not caused. */
+/** Converts an error to a response, and rethrows internal errors. */
 function refused(error: unknown): Response {
   const rejection = error instanceof HttpError ? error : errorOf(error);
   if (rejection === undefined) throw error;

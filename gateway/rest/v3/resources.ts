@@ -23,7 +23,7 @@ export class Links {
   }
 
   /**
-   * One resource. `path` has pairs of kind and name; a kind at the end stands alone. `namePath` replaces it in the
+   * Builds a resource. `path` alternates kinds and names, and may end with a kind. `namePath` replaces it in the
    * resource name.
    */
   resource(kind: string, path: readonly (string | number)[], fields: object, namePath = path) {

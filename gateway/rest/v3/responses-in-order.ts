@@ -4,7 +4,7 @@ export interface Begun<Response> {
   readonly size: number;
 }
 
-/** For items without a response, and those whose response was not taken yet. One item is always allowed. */
+/** The limits on items that are in flight or whose response is unconsumed. One item is always allowed. */
 export interface InOrderLimits {
   readonly maxItems: number;
   readonly maxSize: number;
@@ -19,9 +19,8 @@ interface Waiting<Response> {
 }
 
 /**
- * Begins items one after the other as they arrive, without waiting for their responses. Yields the responses in the
- * order of the items: all that are there at once. An error, of an item or of `items`, is thrown after the responses
- * before it.
+ * Pipelines items as they arrive, and yields the available responses in item order. An error from an item or from
+ * `items` is thrown after the preceding responses.
  */
 export async function* responsesInOrder<Item, Response>(
   items: AsyncIterable<Item>,
@@ -47,7 +46,7 @@ class Line<Response> {
   readonly #waiting: Waiting<Response>[] = [];
   #size = 0;
   #isClosed = false;
-  /** Set when no more items come. */
+  /** Set when the input has ended. */
   #end: { readonly error?: unknown } | null = null;
   #change = Promise.withResolvers<void>();
 
@@ -74,7 +73,7 @@ class Line<Response> {
     this.#tell();
   }
 
-  /** The responses that are next and there; null after the last. Throws the error that is next. */
+  /** Returns the next completed responses, or null after the last. Throws if an error is next. */
   take(): Response[] | null {
     const responses: Response[] = [];
     for (let next = this.#waiting[0]; next?.result !== undefined; next = this.#waiting[0]) {

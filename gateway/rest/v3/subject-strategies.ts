@@ -1,11 +1,11 @@
 import { HttpError } from '../../http/http-error.ts';
 import type { SchemaType } from '../../shared/payloads.ts';
 
-/** By what a subject is named: the topic, the type of the record, or both. */
+/** Whether a subject is named after the topic, the record type, or both. */
 export const subjectStrategies = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const;
 export type SubjectStrategy = (typeof subjectStrategies)[number];
 
-/** The subject of a schema that is sent with a record, or is to be found for it. Throws HttpError. */
+/** The subject under which a record's schema is registered or looked up. Throws HttpError. */
 export function subjectBy(
   strategy: SubjectStrategy,
   { topic, part }: { readonly topic: string; readonly part: 'key' | 'value' },
@@ -33,7 +33,7 @@ function recordName(schema: string, schemaType: SchemaType): string | undefined 
   return typeof namespace === 'string' && !name.includes('.') ? `${namespace}.${name}` : name;
 }
 
-/** The registry tells what is wrong with a schema that is no JSON. */
+/** Invalid JSON is left for the registry to report. */
 function objectIn(schema: string): Readonly<Record<string, unknown>> {
   try {
     const parsed: unknown = JSON.parse(schema);

@@ -54,7 +54,7 @@ const newTopic = object({
   validate_only: optional(flag),
 });
 
-/** Two names, because Confluent's proxy has one for a topic and the other for all. */
+/** Confluent's proxy uses one spelling for a single topic and the other for the list. */
 const withOperations = { include_authorized_operations: 'boolean', includeAuthorizedOperations: 'boolean' } as const;
 
 /** Topics and their partitions. */
@@ -115,7 +115,7 @@ export function topicRoutes(services: RestServices): Route[] {
   ];
 }
 
-/** What the caller may do with each topic, if the request asks for it; null stands for all topics. */
+/** The authorized operations by topic, if requested. Null `names` means all topics. */
 async function operationsOf(
   { call, client }: ClusterCall,
   names: readonly string[] | null,

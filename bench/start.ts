@@ -1,4 +1,4 @@
-/** Time from exec to the first response, cold and warm, and memory idle and after load. */
+/** Measures the time from exec to the first response for cold and warm starts, and memory when idle and after load. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,12 +17,12 @@ import type { Figures, Measured } from './report.ts';
 import { measuredRounds, sidesOf } from './rounds.ts';
 import type { Target } from './target.ts';
 
-/** After the first response there is still something to do. */
+/** Startup work continues for a while after the first response. */
 const idleMs = 2000;
 
 /**
- * Cold: an empty directory (formatted beforehand where the broker needs that) and, for ours, an empty compile cache.
- * Warm: the same directory and cache again, after a clean stop.
+ * A cold start uses an empty directory (formatted first if the broker requires it) and, for Millrace, an empty compile
+ * cache. A warm start reuses both after a clean shutdown.
  */
 export async function runStart(options: Options, progress: Progress): Promise<Measured> {
   const rounds = await measuredRounds(sidesOf(options), { rounds: options.rounds }, progress, async ({ name }) => {
@@ -40,20 +40,20 @@ export async function runStart(options: Options, progress: Progress): Promise<Me
   return { ...rounds, details: {} };
 }
 
-/** Starts, stops cleanly, and leaves the files. */
+/** Starts the broker and stops it cleanly, keeping its files. Returns the startup time. */
 async function timed(start: () => Promise<Target>): Promise<number> {
   const target = await start();
-  // A moment of quiet, so that what comes after the first response is written too.
+  // Give the broker time to finish the writes that follow its first response.
   await new Promise((resolve) => setTimeout(resolve, 1000));
   await target.stop(true);
   return target.startMs ?? Number.NaN;
 }
 
-/** It differs little from one round to the next: few of them will do where the whole suite is to be short. */
+/** Memory varies little between rounds, so the short suite runs only a few. */
 const memoryRounds = ({ rounds, full, workloads }: Options): number =>
   full || workloads.length > 0 ? rounds : Math.min(rounds, 5);
 
-/** The whole process: idle after a start, after a load of 64 KB batches, and at its highest. */
+/** Measures the memory of the whole process: idle after startup, after a load of 64 KB batches, and at its peak. */
 export async function runMemory(options: Options, progress: Progress): Promise<Measured> {
   const rounds = await measuredRounds(
     sidesOf(options),

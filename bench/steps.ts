@@ -16,7 +16,7 @@ import { runMain } from './run-main.ts';
 export type Measure = (options: Options, progress: Progress) => Promise<Measured | null>;
 
 export interface Step {
-  /** The name of its result. */
+  /** The name of the step's result. */
   readonly name: string;
   readonly options: Options;
   readonly measure: Measure;
@@ -77,7 +77,7 @@ async function runStep({ name, options, measure }: Step, progress: Progress, sta
   return lines;
 }
 
-/** The command of a feature's benchmark. Its options take precedence over `defaults`. */
+/** The entry point of a feature's benchmark. Command-line options take precedence over `defaults`. */
 export function runParts(parts: Readonly<Record<string, Measure>>, defaults: readonly string[] = []): Promise<void> {
   return runMain(async () => {
     const own = ['--ballast-gb', '0', '--log-root', logRoot(undefined), ...defaults];

@@ -1,4 +1,4 @@
-/** `npm run bench -- compare` and `report`: selects lines of the log, for the verdicts and the page of `millrace bench`. */
+/** `npm run bench -- compare` and `report`: passes selected stored results to `millrace bench` to compare or render. */
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -72,7 +72,7 @@ function linesNamed(name: string): SuiteLine[] {
   return lines;
 }
 
-/** Where both runs measured the peer, each round is divided by the peer's, which cancels what slowed both. */
+/** If both runs measured the peer, each round is divided by the peer's, which cancels out noise that affects both. */
 export function comparedLines(
   before: readonly SuiteLine[],
   after: readonly SuiteLine[],

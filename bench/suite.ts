@@ -34,7 +34,7 @@ function workloadStep(workload: WorkloadName, options: Options): Step {
 }
 
 function pointStep(point: Point, options: Options): Step {
-  // A point sets these four itself.
+  // The point itself determines these four options.
   const others = unusual({
     ...options,
     connections: null,

@@ -1,4 +1,4 @@
-/** A broker (or the sink) that a run measures, as a process of its own. */
+/** A measured broker or sink, which runs in its own process. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ export interface Target {
   readonly pid: number;
   /** Milliseconds from the start of the process to its first response to ApiVersions; null for the sink. */
   readonly startMs: number | null;
-  /** Ends it, by default with SIGTERM, and returns what it wrote. Its directory is removed unless it is to be kept. */
+  /** Stops the process, by default with SIGTERM, and returns its output. Removes its directory unless `keepFiles`. */
   stop(keepFiles?: boolean, signal?: NodeJS.Signals): Promise<string>;
 }
 
@@ -27,7 +27,6 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly port: number;
-  /** Where its files are. */
   readonly directory: string;
   /** Called with the process id before the first response. */
   readonly spawned?: ((pid: number) => void) | undefined;
@@ -66,7 +65,7 @@ export function target(options: Launch, child: ChildProcess, output: () => strin
   };
 }
 
-/** Keeps the end of what a process writes. */
+/** Keeps the tail of a process's output. */
 export function collect(child: ChildProcess): () => string {
   let text = '';
   const keep = (chunk: Buffer) => {
@@ -77,7 +76,7 @@ export function collect(child: ChildProcess): () => string {
   return () => text;
 }
 
-/** Asks ApiVersions (version 0: every broker knows it) every few milliseconds until there is a response. */
+/** Polls with ApiVersions v0, which every broker supports, until there is a response. */
 async function untilResponse(child: ChildProcess, port: number, output: () => string): Promise<void> {
   const giveUpAt = performance.now() + startTimeoutMs;
   while (performance.now() < giveUpAt) {

@@ -1,4 +1,4 @@
-/** The named loads, each on brokers of its own, so that what a broker counted is of that load alone. */
+/** The named loads. Each gets fresh brokers, so that a broker's counters cover only that load. */
 import { startBrokers, stopBrokers } from './brokers.ts';
 import type { Load } from './load/load.ts';
 import { loadRounds } from './load-rounds.ts';

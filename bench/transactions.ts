@@ -1,4 +1,4 @@
-/** Transactions a second, with one record each, and with a hundred records over ten partitions. */
+/** Measures transactions per second, with one record each and with 100 records across ten partitions. */
 import { overRounds } from './brokers.ts';
 import { createTopic, deleteTopic } from './load/topics.ts';
 import { runTransactions, type TransactionLoad } from './load/transaction-client.ts';

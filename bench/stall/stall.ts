@@ -1,6 +1,6 @@
 /**
- * One of two log directories stalls again and again: what those notice who write to the other one, and members of groups.
- * The disk is made to stall in the process of the broker (stall.c), ours and the peer alike.
+ * Repeatedly stalls one of two log directories, and measures the effect on producers to the other directory and on
+ * group members. For both Millrace and the peer, the stall is injected inside the broker process (stall.c).
  */
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,16 +21,16 @@ import { type Measurable, measuredRounds, sidesOf } from '../rounds.ts';
 
 const stallMs = 500;
 const everyMs = 2000;
-/** A round sees some stalls. */
+/** Each round spans several stalls. */
 const stallRoundSeconds = 3 * (everyMs / 1000);
 const stallWarmUpSeconds = 1;
-/** A round takes long: where the whole suite is to be short there is time for two. */
+/** Rounds are long, so the short suite runs at most two. */
 const stallRounds = ({ rounds, full, workloads }: Options): number =>
   full || workloads.length > 0 ? rounds : Math.min(rounds, 2);
-/** In each directory. */
+/** Topics per log directory. */
 const topicsEach = 3;
 const shape = { recordBytes: 100, records: 10 };
-/** Requests a second of each connection. */
+/** `rate` is in requests per second per connection. */
 const sound = { connections: 4, threads: 2, inFlight: 5, rate: 250 };
 const stalling = { connections: 2, threads: 1, inFlight: 5, rate: 50 };
 const beatEveryMs = 100;
@@ -70,7 +70,7 @@ export async function runStall(options: Options, progress: Progress): Promise<Me
 async function stallRound({ broker, topics }: Side, round: number, options: Options): Promise<Figures> {
   const { target, files } = broker;
   const [first, second] = topics;
-  // Their members do not leave, so each round has groups of its own.
+  // Members never leave, so each round uses new groups.
   const groups = ['a', 'b', 'c', 'd'].map((letter) => `stall${round}-${letter}`);
   await untilCoordinated(target.port, first[0], groups);
   const [soundFrames, stallingFrames] = [
@@ -108,7 +108,7 @@ function run({ target }: Broker, frames: FrameSet, load: typeof sound, options: 
   });
 }
 
-/** Topics of one partition each, by the directory that their logs are in. */
+/** Creates single-partition topics, and groups them by log directory. */
 async function topicsByDirectory({ target, files }: Broker): Promise<readonly [Topic[], Topic[]]> {
   const found: [Topic[], Topic[]] = [[], []];
   const batch = await batchOf(shape, 0);
@@ -123,9 +123,7 @@ async function topicsByDirectory({ target, files }: Broker): Promise<readonly [T
   return found;
 }
 
-/**
- * One request after the other to each topic. Their names are as long, so the responses' error codes are at one place.
- */
+/** Requests cycle through the topics. Equal-length topic names put the responses' error code at a fixed offset. */
 async function framesOf(topics: readonly Topic[], connections: number, { acks }: Options): Promise<FrameSet> {
   const sets = await Promise.all(topics.map((topic) => produceFrames({ topic, connections, shape, acks })));
   return { frames: sets.flatMap(({ frames }) => frames), responses: [], errorAt: sets[0].errorAt };

@@ -1,4 +1,6 @@
-/** One consumer reads a partition that lies only in the bucket; curl reads the same objects, one after the other. */
+/**
+ * One consumer reads a partition that exists only in the bucket. For comparison, curl reads the same objects in order.
+ */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -24,7 +26,7 @@ export async function measureReading(options: Options, progress: Progress): Prom
   const stage = await startStage(options, ends);
   const { node, wire } = stage;
   const batch = await batchOf(shape, 0);
-  // The client's requests are made beforehand, so a segment must end where a response does.
+  // The client's requests are prebuilt, so segments must end on response boundaries.
   const responseBytes = partitionBytes - (partitionBytes % batch.bytes.length);
   const configs = {
     'segment.bytes': String(segmentBytes - (segmentBytes % responseBytes)),

@@ -1,4 +1,4 @@
-/** Producers at full speed, to a topic that is tiered and to one that is not, in turn. */
+/** Produces at full speed, alternating between a tiered and a non-tiered topic. */
 
 import { lookUp } from '../../test/support/clients/tier-calls.ts';
 import { until } from '../../test/support/nodes/until.ts';
@@ -14,7 +14,7 @@ import { bucketOf, segmentBytes, shape, startStage } from './stage.ts';
 
 const partitions = 2;
 const connections = 4;
-/** Segments stay on disk until they are uploaded, so a round ends here at the latest. */
+/** Segments stay on disk until they are uploaded, so the size of a round is capped. */
 const maxBytes = 3e9;
 
 export async function measureUpload(options: Options, progress: Progress): Promise<Measured> {

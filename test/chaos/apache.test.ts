@@ -1,4 +1,4 @@
-/** Short runs with nodes of Apache Kafka, whose starts take most of the time. */
+/** Short runs that include Apache Kafka nodes, whose startup takes most of the time. */
 
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -7,7 +7,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { assertGood, short } from './assert-good.ts';
 import { runChaos } from './chaos.ts';
 
-test('a quorum of two nodes of Apache Kafka and one of ours loses nothing under faults', {
+test('a quorum of two Apache Kafka nodes and one Millrace node loses no records under faults', {
   skip: process.platform !== 'linux',
 }, async (t) => {
   if (!requireApacheKafka(t)) return;

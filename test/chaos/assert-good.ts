@@ -1,4 +1,4 @@
-/** What short runs have in common, and what they must show. */
+/** The settings and assertions that the short runs share. */
 import assert from 'node:assert/strict';
 import type { ChaosOptions, ChaosResult } from './chaos.ts';
 import type { Finding } from './history.ts';
@@ -10,7 +10,9 @@ export const short: Omit<ChaosOptions, 'programs' | 'directory' | 'seed'> = {
   faultSeconds: 3,
 };
 
-/** After the start, and after a fault at least, each producer gets two in: a slow machine may have no time for more. */
+/**
+ * Each producer gets two writes acknowledged after startup and two after a fault. A slow machine may manage no more.
+ */
 export const fewestOfProducer = 4;
 const producersPerPartition = 2;
 

@@ -1,4 +1,4 @@
-/** Short runs of what `node test/chaos/run.ts` does for as long as one likes. */
+/** Short versions of the chaos runs that `node test/chaos/run.ts` performs for any duration. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -27,13 +27,15 @@ test('real client libraries lose nothing under faults', { skip: !isLinux }, asyn
   }
 });
 
-test('brokers and controllers that are nodes of their own lose nothing under faults', { skip: !isLinux }, async (t) => {
+test('a cluster with dedicated controllers loses no records under faults', { skip: !isLinux }, async (t) => {
   const only = ['kill-controller', 'kill-leader', 'without-controllers', 'isolate-controller'];
   const options = { ...short, controllers: 3, programs: ['millrace'], only } as const;
   assertGood(await runChaos({ ...options, seed: 5, directory: tempDirFor(t) }));
 });
 
-test('what acks=1 loses is found: a leader that is isolated goes on responding', { skip: !isLinux }, async (t) => {
+test('the checkers detect records lost with acks=1 while an isolated leader keeps responding', {
+  skip: !isLinux,
+}, async (t) => {
   const options = { ...short, programs: ['millrace'], only: ['depose-leader'], acks: 1 } as const;
   const { findings } = await runChaos({ ...options, seed: 3, directory: tempDirFor(t) });
   const kinds = new Set(findings.map(({ kind }) => kind));

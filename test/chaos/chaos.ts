@@ -1,4 +1,4 @@
-/** A run: clients work through one fault after the other; then all that they saw is checked. */
+/** A chaos run: clients keep working through a series of faults, and their history is then checked. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -26,25 +26,25 @@ import { readReplicaLog } from './replica-logs.ts';
 import { TimeLimit } from './time-limit.ts';
 
 export interface ChaosOptions {
-  /** Brokers, which are controllers too unless there are `controllers`. */
+  /** The number of brokers. They are also controllers unless `controllers` is set. */
   readonly nodes: number;
-  /** Nodes that are only controllers. */
+  /** The number of dedicated controllers. */
   readonly controllers?: number;
   readonly programs: readonly Program[];
   readonly seed: number;
-  /** Of load; the start and the end come on top. */
+  /** The duration of the load, excluding startup and shutdown. */
   readonly seconds: number;
   readonly partitions: number;
   readonly directory: string;
-  /** Names of faults; all where absent. */
+  /** The names of the faults to inject. Defaults to all. */
   readonly only?: readonly string[];
   readonly faultSeconds?: number;
-  /** Of the producers; all unless given. With less, records are lost, and that is to be found. */
+  /** The producers' acks, `all` by default. Lower settings lose records, which the checkers must detect. */
   readonly acks?: number;
-  /** Client libraries that work on the topic too. */
+  /** Client libraries that also use the topic. */
   readonly libraries?: readonly LibraryName[];
   readonly say?: (line: string) => void;
-  /** No other fault is begun when it is aborted. */
+  /** No further faults are injected once this signal is aborted. */
   readonly ending?: AbortSignal;
 }
 
@@ -61,7 +61,7 @@ export interface ChaosResult {
   readonly records: number;
   readonly polls: number;
   readonly libraries: Load['byLibrary'];
-  /** From the end of a fault until every producer was acknowledged again. */
+  /** The longest time from the end of a fault until every producer had a write acknowledged again. */
   readonly longestRecoveryMs: number;
   readonly passedByProxy: number;
   readonly findings: readonly Finding[];
@@ -69,10 +69,10 @@ export interface ChaosResult {
 
 const topic = 'chaos';
 const rolling = 'rolling-restart';
-/** Of nodes that work these take seconds; on a machine that is busy with something else, a minute. */
+/** Healthy nodes start and recover in seconds, but can take a minute on a busy machine. */
 const startTimeoutMs = 400_000;
 const recoveryTimeoutMs = 180_000;
-/** Room for some minutes of what the producers send. */
+/** Enough space for a few minutes of produced records. */
 const smallBytes = 512 << 20;
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
@@ -92,7 +92,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   }
 }
 
-/** What there was when all had ended. */
+/** The state at the end of the run. */
 interface Final {
   readonly reads: ReadonlyMap<number, readonly SeenRecord[]>;
   readonly replicas: readonly ReplicaLog[];
@@ -151,7 +151,7 @@ class Run {
     }
   }
 
-  /** Every producer is acknowledged again, and all replicas are in sync: what comes next may hurt others. */
+  /** Waits until all producers make progress and all replicas are in sync, so that the next fault may hit any node. */
   async #recovered(fault: string): Promise<void> {
     const beganAtMs = performance.now();
     const stuck = await this.#load.progressed(recoveryTimeoutMs, () => this.#reviveTheDead(fault));

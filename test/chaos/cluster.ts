@@ -1,4 +1,4 @@
-/** A cluster of real processes, with a proxy on every way between two of them. */
+/** A cluster of real processes, with a proxy on every link between two nodes. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalNode } from '../../cli/millrace/cluster/layout.ts';
@@ -9,29 +9,29 @@ import { NodeProcess, type Program } from './node-process.ts';
 import { Network } from './proxy/network.ts';
 
 export interface ChaosClusterOptions {
-  /** Brokers, which are controllers too unless there are `controllers`. */
+  /** The number of brokers. They are also controllers unless there are dedicated `controllers`. */
   readonly nodes: number;
   readonly controllers: number;
-  /** What each node is, by its place, controllers after brokers; the last entry applies to all that follow. */
+  /** The program of each node, brokers first and then controllers. The last entry applies to all remaining nodes. */
   readonly programs: readonly Program[];
   readonly directory: string;
   readonly properties?: Readonly<Record<string, string>>;
-  /** Where a node keeps its logs, if not in a directory like the others'. */
+  /** Overrides a node's log directory. */
   readonly logDirectory?: (nodeId: number) => string | undefined;
 }
 
-/** Two ports a node for clients and controllers, the distance to metrics, and three more a node behind proxies. */
+/** Each node needs a client port, a controller port and three ports for proxying. Metrics ports are offset by 100. */
 const portsFor = (nodes: number) => 100 + 2 * nodes + 3 * nodes;
 const stopTimeoutMs = 180_000;
-/** For a node that nobody can give leave to stop. */
+/** The shutdown timeout for a node that has no controller left to approve its controlled shutdown. */
 const aloneTimeoutMs = 10_000;
 const apacheHeapMb = 256;
 
-/** What is noticed sooner than by default, so that a run sees more of it. */
+/** Shorter timeouts than the defaults, so that a run sees more failovers. */
 const quick: Readonly<Record<string, string>> = {
   'broker.heartbeat.interval.ms': '500',
   'broker.session.timeout.ms': '3000',
-  // Others may take long to start, where all do at once.
+  // Other nodes can be slow to start when they all start at once.
   'initial.broker.registration.timeout.ms': '600000',
   'replica.lag.time.max.ms': '4000',
   'replica.socket.timeout.ms': '3000',
@@ -55,7 +55,7 @@ export class ChaosCluster {
     this.directories = directories;
   }
 
-  /** Formats the nodes and puts the proxies up; starts nothing yet. */
+  /** Formats the nodes and starts the proxies, but does not start the nodes. */
   static async make(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const { nodes: brokers, controllers, directory } = options;
     const count = brokers + controllers;
@@ -109,7 +109,7 @@ export class ChaosCluster {
   }
 
   /**
-   * All brokers at once, as a machine's shutdown does, and then the controller-only nodes. Returns the nodes that had
+   * Stops all brokers at once, as a host shutdown would, and then the dedicated controllers. Returns the nodes that had
    * to be killed.
    */
   async stop(): Promise<number[]> {
@@ -123,7 +123,7 @@ export class ChaosCluster {
     return killed;
   }
 
-  /** A broker of Apache Kafka waits five minutes for leave to stop where most controllers have gone: no fault of it. */
+  /** Without a quorum, an Apache Kafka broker waits five minutes for its controlled shutdown. That is not a finding. */
   async #killTheForsaken(): Promise<void> {
     const hasQuorum = () => 2 * this.controllers.filter(({ isRunning }) => isRunning).length > this.controllers.length;
     if (hasQuorum()) return;
@@ -133,14 +133,16 @@ export class ChaosCluster {
     await Promise.all(forsaken.map((node) => node.kill()));
   }
 
-  /** Ends everything, in whatever state it is. */
+  /** Kills all nodes and closes the proxies, regardless of their state. */
   async dispose(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     this.network.close();
   }
 }
 
-/** Three ports from `hidden` on: the controller's own, the broker's own for other brokers, and the proxy of that. */
+/**
+ * Uses three ports starting at `hidden`: the controller listener, the inter-broker listener, and the latter's proxy.
+ */
 function listenersOf(node: LocalNode, hidden: number): Record<string, string> {
   const { isBroker, isController, port, controllerPort } = node;
   const list = (broker: number, controller: number) =>

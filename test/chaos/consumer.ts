@@ -1,4 +1,4 @@
-/** A consumer that reads all partitions of a topic from the beginning, and goes on. */
+/** A consumer that reads all partitions of a topic from the beginning and keeps following them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
@@ -40,7 +40,7 @@ export class ChaosConsumer {
     this.#recorder = recorder;
   }
 
-  /** Follows all partitions until the recorder says that it is over. Every `polls` it begins again. */
+  /** Follows all partitions until the run is over, starting again after every `polls` polls. */
   async run(polls: number): Promise<void> {
     let positions = new Map<number, number>();
     for (let poll = 0; !this.#recorder.isOver; poll++) {
@@ -58,7 +58,7 @@ export class ChaosConsumer {
     this.#client.close();
   }
 
-  /** All that there is of a partition now. Rejects when that takes longer than `timeoutMs`. */
+  /** Reads a partition up to its current end. Rejects if that takes longer than `timeoutMs`. */
   async readAll(partition: number, timeoutMs: number): Promise<SeenRecord[]> {
     const limit = new TimeLimit(timeoutMs);
     const all: SeenRecord[] = [];
@@ -103,7 +103,7 @@ export class ChaosConsumer {
     return { records: seen, highWatermark: Number(found.highWatermark) };
   }
 
-  /** Among them an offset out of range: what was read once is there for good. */
+  /** Records an unexpected error. That includes OFFSET_OUT_OF_RANGE, because consumed records must never disappear. */
   #surprise(partition: number, position: number, error: string): void {
     const what = `${this.#name}: ${error} at offset ${position} of partition ${partition}`;
     this.#recorder.find('consumer-surprise', what);

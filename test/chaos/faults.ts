@@ -1,4 +1,4 @@
-/** What is done to a cluster, each for a while. At most a minority of the nodes is hurt at a time. */
+/** The temporary faults that a run injects. At most a minority of the nodes is affected at a time. */
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,18 +13,18 @@ export interface FaultContext {
   readonly client: ClusterClient;
   readonly random: Random;
   readonly topic: string;
-  /** A node whose directory is a small file system, where such can be mounted. */
+  /** A node whose log directory is on a small file system, or null if none can be mounted. */
   readonly small: { readonly nodeId: number; readonly path: string } | null;
 }
 
-/** Begins; returns what ends it. */
+/** Injects a fault and returns the function that heals it. */
 type Fault = (context: FaultContext) => Promise<() => Promise<void>>;
 
-/** Only where the context has a small file system. */
+/** Requires a small file system in the context. */
 const diskFull = 'disk-full';
-/** Only where controllers are nodes of their own. */
+/** Requires dedicated controllers. */
 const withoutControllers = 'without-controllers';
-/** Only where it is asked for: it lasts for as long as the others need to elect. */
+/** Only runs on request. It lasts until the other nodes have elected a new leader. */
 export const deposeLeader = 'depose-leader';
 
 const stopTimeoutMs = 180_000;
@@ -47,7 +47,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   isolate: (context) => cut(context, minority(context), true, true),
   'isolate-controller': async (context) => cut(context, [await controllerOf(context)], true, true),
   'isolate-leader': async (context) => cut(context, [await leaderOf(context)], true, true),
-  /** The leader is isolated, and responds to clients as before, until another leads. */
+  /** Isolates the leader from other nodes, but not from clients, until a new leader is elected. */
   [deposeLeader]: async (context) => {
     const former = await leaderOf(context);
     const heal = await cut(context, [former], true, true);
@@ -56,7 +56,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   deaf: (context) => cut(context, minority(context), true, false),
   mute: (context) => cut(context, minority(context), false, true),
-  /** A broker goes on with the others, and hears of no controller. */
+  /** Cuts a broker off from the controllers, but not from the other brokers. */
   [withoutControllers]: async ({ cluster, random }) => {
     const victim = pick(random, cluster.brokers).nodeId;
     for (const { nodeId } of cluster.controllers) {
@@ -76,7 +76,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     }
     return async () => {};
   },
-  /** The node's directory fails, and with it what is kept there: the node may end. It comes back when there is room. */
+  /** The node's log directory fails, so the node may exit. It comes back once there is free space. */
   [diskFull]: async ({ cluster, small }) => {
     if (small === null) return async () => {};
     const node = cluster.node(small.nodeId);
@@ -89,7 +89,7 @@ export const faults: Readonly<Record<string, Fault>> = {
       node.start();
     };
   },
-  /** Links are cut one after the other in one order, and all healed at once when most are. */
+  /** Cuts links one at a time, and heals them all at once when most are cut. */
   swizzle: async ({ cluster, random }) => {
     const victim = pick(random, nodeIds(cluster));
     const links = shuffled(
@@ -104,7 +104,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Names of those that a cluster can be hurt by. */
+/** Returns the names of the faults that apply to this cluster. */
 export function possibleFaults({ cluster, small }: FaultContext): string[] {
   const areApart = cluster.controllers.every(({ isBroker }) => !isBroker);
   return Object.keys(faults).filter(
@@ -112,7 +112,7 @@ export function possibleFaults({ cluster, small }: FaultContext): string[] {
   );
 }
 
-/** Every node once, cleanly, the next when the one before is in sync again. */
+/** Restarts each node cleanly, and waits for it to be in sync before moving on to the next. */
 export async function rollingRestart(context: FaultContext, timeoutMs: number): Promise<void> {
   for (const node of context.cluster.nodes) {
     await node.stop(stopTimeoutMs);
@@ -121,10 +121,10 @@ export async function rollingRestart(context: FaultContext, timeoutMs: number): 
   }
 }
 
-/** Whether all controllers followed within the time, and then all replicas were in sync. */
+/** Returns whether all controllers caught up and all replicas were in sync before the timeout. */
 export async function untilWhole({ cluster, client, topic }: FaultContext, timeoutMs: number): Promise<boolean> {
   const limit = new TimeLimit(timeoutMs);
-  // The metadata log grows also where nothing happens: who has what was committed after its start is back.
+  // The metadata log grows even when idle, so a node is back once it has a record committed after its start.
   let wanted = Number.POSITIVE_INFINITY;
   for (;;) {
     const quorum = await client.quorum().catch(ignoreNoResponse);
@@ -138,7 +138,7 @@ export async function untilWhole({ cluster, client, topic }: FaultContext, timeo
   return untilInSync(client, topic, cluster.brokers.length, timeoutMs);
 }
 
-/** Whether all replicas were in sync within the time. */
+/** Returns whether all replicas were in sync before the timeout. */
 export async function untilInSync(
   client: ClusterClient,
   topic: string,
@@ -155,7 +155,7 @@ export async function untilInSync(
   return false;
 }
 
-/** Writes until there is no room for a byte. */
+/** Writes until the file system is completely full. */
 async function fillUp(path: string): Promise<void> {
   const file = openSync(path, 'w');
   try {
@@ -200,7 +200,7 @@ async function cut(
   return async () => cluster.network.heal();
 }
 
-/** Not the majority of the nodes, where controllers are apart of one sort: one of three, up to two of five. */
+/** Picks a minority of either the brokers or the controllers: one of three, or up to two of five. */
 function minority({ cluster, random }: FaultContext): number[] {
   const nodes = random.below(2) === 0 ? cluster.brokers : cluster.controllers;
   const all = shuffled(

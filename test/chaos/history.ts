@@ -1,18 +1,18 @@
-/** What clients did and saw, for checkers that know nothing of how it came about. */
+/** The history of client operations and their results, which is all that the checkers know about a run. */
 
 export type SendOutcome =
-  /** Acknowledged; the offset of the first value, -1 where the broker only knew that it has the batch. */
+  /** `offset` is that of the first value, or -1 if the broker only recognized the batch as a duplicate. */
   | { readonly kind: 'acknowledged'; readonly offset: number }
-  /** Refused before anything was written. */
+  /** Rejected before anything was written. */
   | { readonly kind: 'refused'; readonly error: string }
-  /** Nobody knows. */
+  /** The batch may or may not have been written. */
   | { readonly kind: 'unknown'; readonly error: string };
 
-/** One batch of a producer's, however often it was tried. */
+/** One produced batch, including all its retries. */
 export interface Send {
   readonly producer: number;
   readonly partition: number;
-  /** Unlike any other in the history. */
+  /** Values are unique across the history. */
   readonly values: readonly string[];
   readonly startMs: number;
   readonly endMs: number;
@@ -27,14 +27,14 @@ export interface SeenRecord {
 /** One response to a consumer. */
 export interface Poll {
   readonly consumer: string;
-  /** Another one after each seek: within a session offsets only go on. */
+  /** Changes after each seek. Within a session, offsets only increase. */
   readonly session: number;
   readonly partition: number;
   readonly atMs: number;
   readonly records: readonly SeenRecord[];
 }
 
-/** The log of one replica when all had ended. */
+/** The log of one replica at the end of the run. */
 export interface ReplicaLog {
   readonly nodeId: number;
   readonly partition: number;
@@ -49,7 +49,7 @@ export interface History {
   readonly sends: readonly Send[];
   /** In the order in which each consumer got them. */
   readonly polls: readonly Poll[];
-  /** All records of each partition, read when the cluster was whole again. */
+  /** All records of each partition, read after the cluster had recovered. */
   readonly finalReads: ReadonlyMap<number, readonly SeenRecord[]>;
   readonly replicas: readonly ReplicaLog[];
 }

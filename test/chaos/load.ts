@@ -1,4 +1,4 @@
-/** Producers and consumers of one topic, on a cluster of whichever programs; in the end all that they saw is checked. */
+/** Runs producers and consumers on one topic of any cluster, and checks their history at the end. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../support/clients/cluster-client.ts';
 import { checkHistory } from './checkers/all.ts';
@@ -15,18 +15,18 @@ export interface LoadOptions {
   readonly ports: ReadonlyMap<number, number>;
   readonly topic: string;
   readonly partitions: number;
-  /** Of the producers; all unless given. */
+  /** The producers' acks, `all` by default. */
   readonly acks?: number;
   readonly intervalMs?: number;
-  /** Client libraries at work besides our own clients. */
+  /** Client libraries to run in addition to the harness's own clients. */
   readonly libraries?: readonly LibraryName[];
-  /** Is told what is found while clients work. */
+  /** Receives findings while the clients are running. */
   readonly say?: ((line: string) => void) | undefined;
 }
 
 const producersPerPartition = 2;
 const defaultIntervalMs = 10;
-/** What has no outcome when the producers are to end is tried again for so long. */
+/** How long pending sends are retried after the producers are asked to stop. */
 const settleTimeoutMs = 60_000;
 
 export class Load {
@@ -56,7 +56,7 @@ export class Load {
     this.#consuming = ['one', 'two'].map((name, index) => this.#consumer(name).run(500 + 500 * index));
   }
 
-  /** Resolves when every producer got more in than at the call, and every library's consumer more out; to who did not within the time. */
+  /** Waits until every producer and every library's consumer has made progress. Returns those that did not in time. */
   async progressed(timeoutMs: number, meanwhile: () => void = () => {}): Promise<readonly string[]> {
     const limit = new TimeLimit(timeoutMs);
     const before = this.#progress();
@@ -68,7 +68,7 @@ export class Load {
     return stuck().map(([who]) => who);
   }
 
-  /** Producers end when what they began has an outcome, and then the consumers do. */
+  /** Stops the producers once their pending sends have an outcome, and then stops the consumers. */
   async end(): Promise<void> {
     this.recorder.isStopping = true;
     const late = setTimeout(() => this.abandon(), settleTimeoutMs);
@@ -78,14 +78,14 @@ export class Load {
     await Promise.all([...this.#consuming, ...this.#libraries.map((library) => library.close())]);
   }
 
-  /** Whatever has no outcome yet is left without; also for a test that failed. */
+  /** Stops without waiting for pending sends. Also used to clean up after a failed test. */
   abandon(): void {
     this.recorder.isStopping = true;
     this.recorder.isOver = true;
     for (const library of this.#libraries) void library.close();
   }
 
-  /** Records, by library. */
+  /** Record counts by library. */
   get byLibrary(): Readonly<Record<string, { readonly acknowledged: number; readonly seen: number }>> {
     const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
     return Object.fromEntries(
@@ -96,7 +96,7 @@ export class Load {
     );
   }
 
-  /** All that there is of each partition when the load has ended. */
+  /** Reads every partition in full after the load has ended. */
   async readAll(timeoutMs: number): Promise<ReadonlyMap<number, readonly SeenRecord[]>> {
     const read = new Map<number, readonly SeenRecord[]>();
     const reader = this.#consumer('the last');
@@ -106,13 +106,13 @@ export class Load {
     return read;
   }
 
-  /** What is wrong with what was seen. */
+  /** Checks the recorded history and returns all violations. */
   findings(finalReads: ReadonlyMap<number, readonly SeenRecord[]>, replicas: readonly ReplicaLog[]): Finding[] {
     const { sends, polls, findings } = this.recorder;
     return [...findings, ...checkHistory({ sends, polls, finalReads, replicas })];
   }
 
-  /** How much each got done. */
+  /** Returns a progress counter for each client. */
   #progress(): Map<string, number> {
     const own = this.#producers.map(({ id, acknowledged }) => [`producer ${id}`, acknowledged] as const);
     const theirs = this.#libraries.flatMap(({ name, acknowledged, seen }) => [

@@ -1,4 +1,4 @@
-/** One node of a cluster under test, over all its lives. */
+/** One node of a cluster under test, across restarts. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { LocalNode } from '../../cli/millrace/cluster/layout.ts';
@@ -11,12 +11,12 @@ export class NodeProcess {
   readonly program: Program;
   readonly isBroker: boolean;
   readonly isController: boolean;
-  /** Of a broker, for clients. */
+  /** The broker's client port. */
   readonly port: number;
-  /** All that the node said, in all its lives. */
+  /** The file with the node's output across all restarts. */
   readonly output: string;
   lives = 0;
-  /** It may end: we told it to. */
+  /** Whether the harness has stopped the node, so that its exit is not a failure. */
   isExpectedToEnd = true;
   #command: readonly string[];
   #child: ChildProcess | undefined;
@@ -40,7 +40,7 @@ export class NodeProcess {
     return this.isRunning ? this.#child?.pid : undefined;
   }
 
-  /** Ended, though nobody told it to. */
+  /** Whether the node has exited unexpectedly. */
   get hasDied(): boolean {
     return !this.isExpectedToEnd && !this.isRunning;
   }
@@ -57,14 +57,14 @@ export class NodeProcess {
     this.lives += 1;
   }
 
-  /** SIGKILL; a node that is paused ends too. */
+  /** Sends SIGKILL, which also terminates a paused node. */
   async kill(): Promise<void> {
     this.isExpectedToEnd = true;
     this.#child?.kill('SIGKILL');
     await this.#ended;
   }
 
-  /** SIGTERM; false where it had to be killed after `timeoutMs`. */
+  /** Sends SIGTERM. Returns false if the node had to be killed after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<boolean> {
     this.isExpectedToEnd = true;
     let isLate = false;
@@ -86,7 +86,7 @@ export class NodeProcess {
     this.#child?.kill('SIGCONT');
   }
 
-  /** The last of what it said. */
+  /** Returns the tail of the node's output. */
   tail(characters = 2000): string {
     return readFileSync(this.output, 'utf8').slice(-characters);
   }

@@ -1,4 +1,4 @@
-/** An idempotent producer of one partition: a batch is tried until its outcome is known. */
+/** An idempotent producer for one partition. It retries each batch until the outcome is known. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
@@ -21,8 +21,8 @@ const notWritten: ReadonlySet<number> = new Set([
   errorCode.FENCED_LEADER_EPOCH,
 ]);
 /**
- * It may have been, and may be sent again. A leader that is deposed, or whose disk fails, while a batch waits for
- * followers says so too, and one of these that has it may lead next.
+ * The batch may have been written, and can be retried. A leader also returns these errors if it loses leadership or its
+ * disk while the batch awaits replication, and a follower that has the batch may become the next leader.
  */
 const perhapsWritten: ReadonlySet<number> = new Set([
   errorCode.NOT_LEADER_OR_FOLLOWER,
@@ -120,7 +120,7 @@ export class ChaosProducer {
     return { kind: isPerhapsWritten ? 'unknown' : 'refused', error: last };
   }
 
-  /** What no idempotent producer is told while nothing is lost. It goes on under a new id. */
+  /** Records an error that an idempotent producer only sees after data loss. The producer continues with a new ID. */
   #surprise(error: string, values: readonly string[]): SendOutcome {
     this.#recorder.find(
       'producer-surprise',

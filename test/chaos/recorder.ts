@@ -1,14 +1,14 @@
 import type { Finding, Poll, Send, SendOutcome } from './history.ts';
 
-/** The history as it grows, and whether it is to go on. */
+/** Collects the history, and signals the clients when to stop. */
 export class Recorder {
   readonly sends: Send[] = [];
   readonly polls: Poll[] = [];
   readonly findings: Finding[] = [];
   readonly #originMs = performance.now();
-  /** Producers begin nothing new. */
+  /** Once set, producers start no new sends. */
   isStopping = false;
-  /** Producers no longer try again what has no outcome. */
+  /** Once set, producers stop retrying pending sends. */
   isOver = false;
   readonly #say: (line: string) => void;
 
@@ -20,7 +20,7 @@ export class Recorder {
     return Math.round(performance.now() - this.#originMs);
   }
 
-  /** For who sends before the last has its outcome: the order of sends is that of beginning. Returns what ends it. */
+  /** Records a send when it starts, which keeps pipelined sends in order. Returns a function to record its outcome. */
   begin(producer: number, partition: number, values: readonly string[]): (outcome: SendOutcome) => void {
     const startMs = this.nowMs();
     const at = this.sends.length;

@@ -5,7 +5,7 @@ import type { ReplicaLog } from './history.ts';
 
 const batchHeaderBytes = 12;
 
-/** The log of a partition as it lies in a node's directory; null where there is none. The node must have ended. */
+/** Reads a partition's log from a stopped node's directory. Returns null if the node has no replica. */
 export function readReplicaLog(directory: string, nodeId: number, topic: string, partition: number): ReplicaLog | null {
   const path = join(directory, `${topic}-${partition}`);
   if (!existsSync(path)) return null;

@@ -1,8 +1,8 @@
 /**
  * A long run: `node test/chaos/run.ts [--minutes M] [--seed N] [--nodes 3] [--programs millrace,apache,apache]
- * [--layout combined|isolated] [--clients java,kcat,kafkajs] [--partitions 6] [--only kill,pause] [--keep DIR]`. With
- * `isolated`, as many controllers are nodes of their own. Client libraries work besides our own clients. Writes a line
- * into results/chaos.jsonl; ends with 1 where something was found. Ctrl-C ends it sooner, checks included.
+ * [--layout combined|isolated] [--clients java,kcat,kafkajs] [--partitions 6] [--only kill,pause] [--keep DIR]`.
+ * `isolated` adds as many dedicated controllers as brokers. Client libraries run alongside the harness's own clients.
+ * Appends a line to results/chaos.jsonl, and exits with 1 on any finding. Ctrl-C stops early but still runs the checks.
  */
 import { randomInt } from 'node:crypto';
 import { appendFileSync, mkdirSync } from 'node:fs';

@@ -1,9 +1,9 @@
-/** A gap between two looks that is longer than this was no waiting: nobody could do anything meanwhile. */
+/** A longer gap between two polls means that the machine was stalled, so the excess does not count. */
 const maxPerLookMs = 1000;
 
 /**
- * A time limit for what real processes are to do. It counts only while this process runs: a machine that is suspended,
- * or far too busy, holds up what is waited for as well.
+ * A timeout for waiting on real processes. It only advances while this process runs, because a suspended or overloaded
+ * machine also delays the other processes.
  */
 export class TimeLimit {
   #leftMs: number;
@@ -13,7 +13,7 @@ export class TimeLimit {
     this.#leftMs = limitMs;
   }
 
-  /** To be asked again and again. */
+  /** Must be polled regularly. */
   get isOver(): boolean {
     const nowMs = performance.now();
     this.#leftMs -= Math.min(nowMs - this.#lastMs, maxPerLookMs);

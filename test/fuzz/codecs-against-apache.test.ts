@@ -15,16 +15,16 @@ const seed = Number(process.env.MILLRACE_SEED ?? 1);
 
 interface Case {
   readonly line: string;
-  /** As Apache Kafka would respond, but for the wording of errors. */
+  /** The result in the form of Apache Kafka's response, apart from the wording of errors. */
   readonly response: string;
-  /** Refused by us where Kafka may make something of it. */
+  /** Whether Millrace rejected input that Kafka may accept. */
   readonly stricter: boolean;
 }
 
 /**
- * What we refuse and Kafka does not: a known tagged field whose size is not that of its value (Kafka does not look at
- * the size), varints of more than 32 bits (it drops what is too much), and compact lengths from 2^31 on (it takes them
- * for null).
+ * Millrace rejects three things that Kafka accepts: a known tagged field with the wrong size (Kafka ignores the size),
+ * varints of more than 32 bits (Kafka drops the excess), and compact lengths of 2^31 or more (Kafka reads them as
+ * null).
  */
 function isStricter(error: ProtocolError): boolean {
   if (error.reason === 'bad-varint' || /tagged field/.test(error.message)) return true;
@@ -66,7 +66,7 @@ function mutatedTexts(random: SeededRandom): Case[] {
   });
 }
 
-test(`broken bytes are to us what they are to Apache Kafka (seed ${seed})`, async (t) => {
+test(`corrupt messages decode with the same result as in Apache Kafka (seed ${seed})`, async (t) => {
   if (!requireApacheKafka(t)) return;
   const random = new SeededRandom(seed);
   const cases = [...(await mutatedMessages(random)), ...mutatedTexts(random)];

@@ -13,7 +13,7 @@ const mutationsASample = Number(process.env.MILLRACE_FUZZ_RUNS ?? 12);
 const styles: readonly SampleStyle[] = ['full', 'random-1', 'random-2'];
 const { messages } = readSchema();
 
-test(`broken bytes are refused with a ProtocolError, or read as another message (seed ${seed})`, async (t) => {
+test(`corrupt messages throw a ProtocolError or decode as a different message (seed ${seed})`, async (t) => {
   const random = new SeededRandom(seed);
   let refused = 0;
   let read = 0;
@@ -34,12 +34,12 @@ test(`broken bytes are refused with a ProtocolError, or read as another message 
             continue;
           }
           read++;
-          // What could be read can be written, unless its tags were out of order, and reads the same again.
+          // A decoded message must round-trip, unless its tags were out of order.
           try {
             const again = encodeToBytes(codec, decoded, version);
             assert.deepEqual(normal(codec.decode(new Reader(again), version)), normal(decoded), what);
           } catch (error) {
-            // Bytes that were no UTF-8 grow when they are written as U+FFFD.
+            // Invalid UTF-8 grows when it is re-encoded as U+FFFD.
             const known =
               error instanceof ProtocolError && (error.reason === 'bad-tag' || error.reason === 'bad-length');
             assert.ok(known, `${what}: ${(error as Error).stack}`);
@@ -52,7 +52,7 @@ test(`broken bytes are refused with a ProtocolError, or read as another message 
   t.diagnostic(`${refused} refused, ${read} read`);
 });
 
-test('bytes truncated anywhere are refused', async () => {
+test('a message truncated at any position is rejected', async () => {
   for (const message of messages) {
     const codec = await codecOf(message);
     const { lowest, highest } = message.versions;
@@ -95,6 +95,6 @@ test('a claimed count or length of 2^31 - 1 costs no memory', async () => {
   }
   assert.ok(refused > 1000);
   const after = process.memoryUsage();
-  // One array of 2^31 anything would be far more than this.
+  // A single array of 2^31 elements would far exceed this.
   assert.ok(after.rss - before.rss < 600e6, `${(after.rss - before.rss) / 1e6} MB more`);
 });

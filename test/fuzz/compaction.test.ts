@@ -1,4 +1,4 @@
-/** Cleanings of logs whose batches have good checksums and say anything else. */
+/** Compacts logs whose batches have valid checksums but arbitrary contents. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '../../engine/base/promised.ts';
@@ -15,14 +15,14 @@ import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 const config = { cleanupCompact: true, cleanupDelete: false, segmentBytes: 1500, indexIntervalBytes: 200 };
 const runs = Number(process.env.MILLRACE_FUZZ_RUNS ?? 400);
 
-/** Where the batches of a segment begin. */
+/** Returns the position of each batch in a segment. */
 function batchStarts(bytes: Uint8Array): number[] {
   const starts: number[] = [];
   for (let at = 0; at + batchHeaderBytes <= bytes.length; at += batchSizeBytes(bytes, at)) starts.push(at);
   return starts;
 }
 
-/** Changes a few bytes of a few batches, sizes excepted, and makes their checksums good again. */
+/** Changes a few bytes in a few batches, except for their sizes, and recomputes the checksums. */
 function spoil(bytes: Uint8Array, random: SeededRandom): void {
   const starts = batchStarts(bytes);
   for (let batches = 1 + random.below(3); batches > 0; batches--) {
@@ -50,7 +50,7 @@ async function filledFiles(random: SeededRandom): Promise<Readonly<Record<string
   return disk.contents();
 }
 
-test('whatever batches say, a cleaning ends, and says how', async () => {
+test('compaction terminates and reports a status for any batch contents', async () => {
   const filled = await filledFiles(new SeededRandom(1));
   const names = Object.keys(filled).filter((name) => name.endsWith('.log'));
   const statuses = new Map<string, number>();
@@ -69,7 +69,7 @@ test('whatever batches say, a cleaning ends, and says how', async () => {
     );
     const strays = Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
     assert.deepEqual(strays, [], `seed ${run}`);
-    // What was rewritten can be read, and cleaned once more.
+    // The rewritten log must be readable and survive another compaction.
     if (status !== 'cleaned') continue;
     const again = await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs + 1e12);
     assert.equal(again.status, 'cleaned', `seed ${run}: ${again.detail}`);

@@ -1,8 +1,6 @@
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 
-/**
- * A copy of `bytes` with a few of the changes that bytes suffer: flips, lengths and counts at their limits, truncation.
- */
+/** Returns a copy of `bytes` with a few typical corruptions: bit flips, extreme lengths and counts, or truncation. */
 export function mutate(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   const changed = bytes.slice();
   if (changed.length === 0) return changed;
@@ -17,7 +15,7 @@ export function mutate(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   return random.oneIn(3) ? changed.subarray(0, random.below(changed.length)) : changed;
 }
 
-/** As `mutate`, and also pieces left out, doubled, moved or put in, so that all after them lies elsewhere. */
+/** Like `mutate`, but also removes, duplicates, moves or inserts ranges, which shifts all the bytes that follow. */
 export function mutateShape(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   if (bytes.length === 0 || random.oneIn(2)) return mutate(bytes, random);
   const from = random.below(bytes.length);

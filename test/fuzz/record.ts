@@ -1,7 +1,7 @@
 /**
- * Records what real clients (kcat, kafkajs, Apache Kafka's tools) send to a node of ours, and nodes of ours to each
- * other, for the fuzzer to mutate: `node test/fuzz/record.ts` writes test/fuzz/recorded-frames.txt again. Frames that
- * differ only in their correlation id are kept once.
+ * Records the requests that real clients (kcat, kafkajs, Apache Kafka's tools) and other nodes send to a Millrace node,
+ * as the fuzzer's corpus. `node test/fuzz/record.ts` regenerates test/fuzz/recorded-frames.txt. Frames that differ only
+ * in their correlation ID are deduplicated.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * The fuzzer: `node test/fuzz/run.ts --cases 1000000 --seed 7` runs all targets, each with its part of the cases, and
- * adds a line of JSON to results/fuzz.jsonl. `--target NAME` runs one; with `--round N` only that round, as the line says
- * that a failure prints. Ends with status 1 when anything failed.
+ * The fuzzer. `node test/fuzz/run.ts --cases 1000000 --seed 7` divides the cases among all targets, and appends a JSON
+ * line to results/fuzz.jsonl. `--target NAME` runs one target, and `--round N` only one of its rounds, as in the
+ * command that a failure prints. Exits with status 1 on any failure.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync } from 'node:fs';
@@ -15,9 +15,9 @@ import { runRound, runTarget, shareOut, type TargetReport } from './support/runn
 
 const maxGrowthMb = 64;
 const minDecoded = 0.5;
-/** To see which lines are run takes twice the time: so many of the cases are run once more for that. */
+/** Coverage doubles the run time, so it is measured by rerunning only this many cases. */
 const casesWithCoverage = 20_000;
-/** What hostile bytes come to. */
+/** The folders that handle untrusted input. */
 const coveredFolders = [
   'engine/broker/handlers',
   'engine/controller/apis',
@@ -40,7 +40,7 @@ const { values } = parseArgs({
 });
 const seed = Number(values.seed);
 const cases = Number(values.cases);
-// Before the code in question is loaded: what runs while it is loaded counts too.
+// Start coverage before importing the targets, so that code that runs at load time is counted.
 const coverage = values['only-coverage'] ? await Coverage.start() : undefined;
 const { fuzzTargets } = await import('./targets/all.ts');
 const targets = fuzzTargets.filter(({ name }) => values.target === undefined || name === values.target);
@@ -58,7 +58,7 @@ async function replay(): Promise<number> {
   return outcome.failure === undefined && uncaught.length === 0 ? 0 : 1;
 }
 
-/** Prints which lines the first cases of every target run. */
+/** Prints the line coverage of each target's first cases. */
 async function showCoverage(of: Coverage): Promise<number> {
   for (const [target, wanted] of shareOut(targets, cases))
     await runTarget(target, { seed, cases: wanted, maxFailures: 5 });
@@ -66,7 +66,7 @@ async function showCoverage(of: Coverage): Promise<number> {
   return 0;
 }
 
-/** In a process of its own. */
+/** Measures coverage in a separate process. */
 function askForCoverage(): unknown {
   if (values['no-coverage']) return undefined;
   const only = values.target === undefined ? [] : ['--target', values.target];
@@ -80,7 +80,7 @@ function askForCoverage(): unknown {
   return JSON.parse(stdout);
 }
 
-/** A short run of every target: what is loaded and kept once is there before memory is looked at. */
+/** Runs every target briefly, so that one-time allocations happen before memory is measured. */
 async function warmUp(): Promise<void> {
   for (const target of targets)
     await runTarget(target, { seed: seed + 1, cases: Math.min(300, cases), maxFailures: 1 });

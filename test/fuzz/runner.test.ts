@@ -4,7 +4,7 @@ import { pickWeighted } from '../support/samples/seeded-random.ts';
 import { runRound, runTarget, shareOut } from './support/runner.ts';
 import type { FuzzTarget } from './support/target.ts';
 
-/** Fails for about one number in 500, and keeps what it saw. */
+/** A target that fails for about one number in 500, and records the numbers that it draws. */
 function planted(seen: number[]): FuzzTarget {
   return {
     name: 'planted',
@@ -21,7 +21,7 @@ function planted(seen: number[]): FuzzTarget {
   };
 }
 
-test('a planted fault is found, and its command brings the same cases again', async () => {
+test('an injected bug is found, and the printed command reproduces the same cases', async () => {
   const seen: number[] = [];
   const { failures, cases, decoded } = await runTarget(planted(seen), { seed: 5, cases: 5000, maxFailures: 1 });
   assert.equal(failures.length, 1);
@@ -38,7 +38,7 @@ test('a planted fault is found, and its command brings the same cases again', as
   assert.deepEqual(again, seen.slice(-count));
 });
 
-test('every target gets its part, and every kind its weight', () => {
+test('cases are distributed among targets and kinds by weight', () => {
   const targets = [{ ...planted([]), weight: 3 }, planted([])];
   assert.deepEqual([...shareOut(targets, 1000).values()], [750, 250]);
   const random = { below: (bound: number) => bound - 1 };

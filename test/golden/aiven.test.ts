@@ -12,7 +12,7 @@ import { keysIn } from '../support/worlds/store-contract.ts';
 type Golden = Record<string, { customMetadata: string | null; objects: Record<string, string> }>;
 const golden: Golden = JSON.parse(readFileSync(join(import.meta.dirname, 'aiven/objects.json'), 'utf8'));
 
-/** Without what chance and the version of zstd decide. */
+/** Removes the fields that are random or depend on the zstd version. */
 const steady = (manifest: Buffer) => String(manifest).replace(/("(?:dataKey|aad|transformedChunks)":)"[^"]+"/g, '$1');
 
 for (const [name, keys] of Object.entries(aivenVariants)) {

@@ -4,7 +4,7 @@ import { runTool } from '../support/apache/apache-kafka.ts';
 
 const source = join(import.meta.dirname, 'java/MessageCodecs.java');
 
-/** Hands all lines to java/MessageCodecs.java in one process; its responses come in the same order. */
+/** Sends all lines to a single java/MessageCodecs.java process, which responds in the same order. */
 export async function askApache(lines: readonly string[]): Promise<string[]> {
   const input = lines.map((line) => `${line}\n`).join('');
   const { code, stdout, stderr } = await runTool(source, [], { input });

@@ -32,7 +32,7 @@ function lineOf(assignor: string, { members, topics }: AssignmentTask): string {
     const own = [...assignment].flatMap(([id, partitions]) =>
       partitions.map((each) => [ids.indexOf(id), each] as const),
     );
-    // Java's order of topics is random. The comparison for members with equal subscriptions follows its result.
+    // Java's topic order is arbitrary, so for members with equal subscriptions the comparison adopts that order.
     words.push(own.length, ...own.sort(([a], [b]) => a - b).flat());
   }
   return words.join(' ');

@@ -1,7 +1,7 @@
 /**
- * Pairs of schemas with the results of Apache Avro 1.12.1: its text of each schema (null if it refuses the schema), and
- * whether one can read data of the other. `java/AvroAnswers.java` printed the results, and
- * `test/unit/gateway/avro-schemas.ts` the pairs.
+ * Schema pairs with the results from Apache Avro 1.12.1: its serialization of each schema (null if rejected), and
+ * whether one can read the other's data. `java/AvroAnswers.java` printed the results, and
+ * `test/unit/gateway/avro-schemas.ts` generated the pairs.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

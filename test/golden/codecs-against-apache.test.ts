@@ -40,7 +40,7 @@ function lineOf({ message, version, sample }: Case): string {
   return `{"name":"${message.name}","version":${version},"json":${sampleToJson(message, sample)}}`;
 }
 
-/** Codes whose texts clients often get, so they are Kafka's. */
+/** Clients often see the messages of these error codes, so they must match Kafka's. */
 const toldCodes = [3, 7, 15, 29, 30, 31, 42, 53, 80, 83, 84, 89];
 
 function checkErrorCodes(responses: readonly string[]): void {
@@ -52,7 +52,7 @@ function checkErrorCodes(responses: readonly string[]): void {
   assert.deepEqual(own, responses);
 }
 
-test('every message, in every version, has the bytes that Apache Kafka gives it, and every error its meaning', async (t) => {
+test('every message version encodes as in Apache Kafka, and every error code has the same meaning', async (t) => {
   if (!requireApacheKafka(t)) return;
   const cases = allCases();
   const codes = Object.values(errorCode);
@@ -76,7 +76,7 @@ test('every message, in every version, has the bytes that Apache Kafka gives it,
   t.diagnostic(`${cases.length} samples of ${new Set(cases.map((one) => one.message.name)).size} messages`);
 });
 
-/** The committed bytes, which need no Java, are Apache Kafka's responses for one style. */
+/** Checks that the golden file, which lets tests run without Java, matches Apache Kafka's output for one style. */
 function checkGoldenFile(cases: readonly Case[], responses: readonly string[]): void {
   const text = cases
     .map(({ message, version, style }, index) =>
@@ -87,7 +87,7 @@ function checkGoldenFile(cases: readonly Case[], responses: readonly string[]): 
   else assert.equal(readFileSync(goldenFile, 'utf8'), text, 'write the file again with MILLRACE_WRITE_GOLDEN=1');
 }
 
-/** Says where the first difference is: some samples are too long to be printed. */
+/** Reports the position of the first difference, because some samples are too long to print. */
 function assertSameHex(ours: string, theirs: string, what: string): void {
   if (ours === theirs) return;
   if (theirs.startsWith('error')) assert.fail(`${what}: Apache Kafka returns ${theirs}`);

@@ -11,7 +11,7 @@ for (const line of readFileSync(goldenFile, 'utf8').trimEnd().split('\n')) {
   golden.set(`${name} ${version}`, hex!);
 }
 
-test('the committed bytes of every message and version are read and written', async (t) => {
+test('the golden bytes of every message and version round-trip', async (t) => {
   let compared = 0;
   for (const message of readSchema().messages) {
     const codec = await codecOf(message);

@@ -1,4 +1,4 @@
-/** `kafka-dump-log.sh` prints what Apache Kafka's tool prints, of every file that a node writes. */
+/** `kafka-dump-log.sh` prints the same output as Apache Kafka's tool for every file that a node writes. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ function logWith(name: string, ...batches: readonly Uint8Array[]): string {
   return path;
 }
 
-/** One in each state, and one in a state that does not exist. */
+/** Returns one transaction in each state, and one with an invalid state. */
 function transactions(): KeyedValue[] {
   return Array.from({ length: 9 }, (_, transactionStatus) => {
     const writer = new Writer();
@@ -52,7 +52,7 @@ const decoders = {
 };
 
 for (const [decoder, records] of Object.entries(decoders)) {
-  test(`${decoder} shows every record in every version as Apache's does`, async (t) => {
+  test(`${decoder} prints every record version as Apache Kafka does`, async (t) => {
     if (!requireApacheKafka(t)) return;
     const path = logWith(decoder.slice(2));
     writeLog(path, await records());
@@ -61,7 +61,7 @@ for (const [decoder, records] of Object.entries(decoders)) {
   });
 }
 
-test('the files of a node are shown as by Apache, with every flag', async (t) => {
+test("a node's files are printed as in Apache Kafka, with every flag", async (t) => {
   if (!requireApacheKafka(t)) return;
   const stored = join(home, 'stored');
   for (const name of ['7080001-killed', '37a0664-clean']) {
@@ -88,7 +88,7 @@ test('the files of a node are shown as by Apache, with every flag', async (t) =>
   }
 });
 
-test('old batches, damaged ones and torn ends are shown as by Apache', async (t) => {
+test('legacy batches, corrupt batches and torn writes are printed as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const old = Buffer.concat([...(await oldRecords(0, 0, 12)), ...(await oldRecords(1, 12, 40))]);
   const metadata = logWith('metadata');
@@ -119,7 +119,7 @@ test('old batches, damaged ones and torn ends are shown as by Apache', async (t)
   }
 });
 
-test('indexes with room at the end, and wrong ones, are shown as by Apache', async (t) => {
+test('preallocated and corrupt indexes are printed as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const log = logWith('indexes');
   // One batch for each record: the one at offset N has the time 1700000000000 + N.
@@ -167,7 +167,7 @@ test('indexes with room at the end, and wrong ones, are shown as by Apache', asy
   }
 });
 
-test('wrong command lines and missing files end with the status of Apache', async (t) => {
+test('invalid arguments and missing files give the same exit status as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const missing = join(home, 'missing', firstLog);
   const lines = [

@@ -42,7 +42,7 @@ test('every extension has golden bytes', () => {
 const withTag = (tag: number, data: Uint8Array) => ({ unknownTaggedFields: [{ tag, data }] });
 const sampleOf = (title: string) => extensionSamples.find((each) => each[0] === title)![3];
 
-test('JSON of another shape is rejected with the path of the error', async () => {
+test('JSON with the wrong shape is rejected with the path of the error', async () => {
   const codec = await codecNamed('DescribeLogDirsResponse');
   const read = (tag: number, text: string) => overTheWire(codec, withTag(tag, Buffer.from(text)), 5);
   assert.throws(() => read(0x4d52, '{"shards":[{"sinceMs":"1"}]}'), {
@@ -53,7 +53,7 @@ test('JSON of another shape is rejected with the path of the error', async () =>
   assert.throws(() => read(0x4d54, '"loud"'), /tierStatus must be an object/);
 });
 
-test('JSON may lack what release f2bcebd7 did not send, and may have fields of a later release', async () => {
+test('JSON may omit fields that release f2bcebd7 did not send, and may include fields from later releases', async () => {
   const codec = await codecNamed('DescribeLogDirsResponse');
   const text = JSON.stringify((sampleOf('tier-status') as { tierStatus: object }).tierStatus);
   const other = text.replace('"unlistedOffsets":17', '"later":1');

@@ -1,6 +1,6 @@
 /**
- * Random JSON Schemas with the verdicts of Confluent's registry 8.5 on whether one may follow another. `json/verdicts.txt`
- * has a letter for each pair that `test/unit/gateway/json-schemas.ts` makes of the seed.
+ * Random JSON Schemas with compatibility verdicts from Confluent Schema Registry 8.5. `json/verdicts.txt` has one
+ * letter for each pair that `test/unit/gateway/json-schemas.ts` generates from the seed.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -15,11 +15,11 @@ const verdicts = {
   c: 'compatible',
   i: 'incompatible',
   r: 'invalid',
-  // Listed values become a schema that accepts them all. docs/features/schema-registry.md names this difference.
+  // An enum is replaced by a schema that accepts all its values. See docs/features/schema-registry.md.
   l: 'compatible',
 } as const;
 
-test('JSON Schemas are judged as by Confluent’s registry', () => {
+test('JSON Schema compatibility verdicts match Confluent Schema Registry', () => {
   const letters = readFileSync(join(import.meta.dirname, 'json/verdicts.txt'), 'utf8').replaceAll('\n', '');
   const schemas = new JsonSchemas(new SeededRandom(27));
   for (const [index, letter] of [...letters].entries()) {

@@ -45,7 +45,7 @@ function mapHere(name: string, rules: readonly string[]): string {
   return 'name' in mapped ? `=${mapped.name}` : 'rejected';
 }
 
-test(`principals get the short names of Apache Kafka (seed ${seed})`, async (t) => {
+test(`principals map to the same short names as in Apache Kafka (seed ${seed})`, async (t) => {
   if (!requireApacheKafka(t)) return;
   const cases = Array.from({ length: byLength(5000, 200_000) }, () => ({
     name: randomName(),

@@ -89,23 +89,23 @@ const attributes = [
 ];
 const marks = [...'aB1  ,=+<>#;"\\/.@*\'é中😀\0'];
 
-/** Subjects of certificates, in DER. */
+/** Generates DER-encoded certificate subjects. */
 function randomSubjects(count: number): Buffer[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
   const some = <T>(max: number, make: () => T): T[] => Array.from({ length: random.below(max) + 1 }, make);
-  // UTF8String or PrintableString, in which some authorities write letters outside ASCII, too.
+  // UTF8String or PrintableString. Some certificate authorities put non-ASCII letters in the latter too.
   const text = (): Buffer => der(pick(random, [12, 12, 19]), Buffer.from(some(8, () => pick(random, marks)).join('')));
   const attribute = (): Buffer => der(0x30, pick(random, attributes), text());
   return Array.from({ length: count }, () => der(0x30, ...some(4, () => der(0x31, ...some(2, attribute)))));
 }
 
-/** Rules with random patterns, and the names that they are for. */
+/** Generates mapping rules with random patterns, each with a name to apply them to. */
 function randomAcls(count: number): (readonly [rules: string, name: string])[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
   const part = (depth: number): string => {
     const opening = depth > 0 && random.below(3) === 0 ? pick(random, openings) : null;
     if (opening === null) return `${pick(random, atoms)}${pick(random, repetitions)}`;
-    // A letter keeps the group from matching nothing: what Java then repeats and captures follows no rule.
+    // A letter prevents empty matches of the group, which Java repeats and captures inconsistently.
     return `${opening}${pick(random, letters)}${expression(depth - 1)}${random.below(3) === 0 ? '|b' : ''})`;
   };
   const expression = (depth: number): string => Array.from({ length: random.below(4) + 1 }, () => part(depth)).join('');
@@ -181,7 +181,7 @@ describe('certificates are treated as in Java', () => {
       for (const bytes of [whole.subarray(0, at), whole.with(at, whole[at]! ^ 0x81)]) {
         writeFileSync(join(directory, 'damaged.jks'), bytes);
         await assert.rejects(readKeyStore(store('damaged.jks')), KeyStoreError, `at ${at}`);
-        // Without the password nothing shows a change in an alias or a date.
+        // Without the password, a change to an alias or a date cannot be detected.
         const unchecked = await readKeyStore({ ...store('damaged.jks', null), keyPassword: 'changeit' }).catch(
           (e) => e,
         );

@@ -49,10 +49,10 @@ class SampleMaker {
   }
 
   #isDefaulted(field: Field): boolean {
-    // The default of records is null, which not every version takes.
+    // Records default to null, which some versions do not allow.
     if (field.type === 'records' && !contains(field.nullable, this.#version)) return false;
     if (this.#style === 'empty') {
-      // Nor do all versions take a default of null, or the other way round.
+      // Other fields can also default to null in versions where they are not nullable.
       return defaultValue(this.#message, field) !== null || contains(field.nullable, this.#version);
     }
     if (this.#style === 'tagged') return field.tag === null && !field.struct;
@@ -70,7 +70,7 @@ class SampleMaker {
   #listLength(depth: number): number {
     if (this.#style === 'greatest') return depth === 0 ? 3 : 2;
     if (this.#style.startsWith('random')) return this.#random.below(3);
-    // `empty` comes here only where an array has a default that this version does not take.
+    // The `empty` style only gets here if this version does not allow the array's default.
     return this.#style === 'empty' ? 0 : 1;
   }
 
@@ -134,7 +134,7 @@ function tag(number: number, length: number): Sample {
 
 const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 
-/** The schema's default, told independently of the generator. */
+/** Computes the schema's default independently of the code generator. */
 function defaultValue(message: Message, field: Field): SampleValue {
   if (field.default === 'null') return null;
   if (field.array) return [];
@@ -157,7 +157,7 @@ function defaultValue(message: Message, field: Field): SampleValue {
   }
 }
 
-/** What a decoder should make of the sample: all fields, those that it lacks with their defaults. */
+/** Returns the expected result of decoding the sample, with defaults for the missing fields. */
 export function withDefaults(message: Message, sample: Sample, struct = message.name): Sample {
   const fields = struct === message.name ? message.fields : message.structs.get(struct)!.fields;
   const whole: Sample = {};

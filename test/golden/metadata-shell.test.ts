@@ -1,4 +1,4 @@
-/** `kafka-metadata-shell.sh` shows the tree of Apache Kafka's shell, and responds to commands as it does. */
+/** `kafka-metadata-shell.sh` shows the same tree and command output as Apache Kafka's shell. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -58,12 +58,12 @@ exit
 ls
 `;
 
-test('every command responds as in the shell of Apache Kafka', async (t) => {
+test("every command prints the same output as in Apache Kafka's shell", async (t) => {
   if (!requireApacheKafka(t)) return;
   const ours = await runOurs(run, ['--snapshot', log], typed);
   assert.deepEqual([ours.code, ours.stderr], [0, '']);
   for (let tries = 5; ; tries--) {
-    // Apache's shell may begin before it has read all, and it may wait for ever after that.
+    // Apache Kafka's shell can start before it has loaded everything, and may then hang.
     const apache = await runTool('org.apache.kafka.shell.MetadataShell', ['--snapshot', log], {
       input: typed,
       timeoutMs: 60_000,

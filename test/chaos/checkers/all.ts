@@ -7,7 +7,7 @@ import { phantoms } from './phantoms.ts';
 import { polls } from './polls.ts';
 import { replicas } from './replicas.ts';
 
-/** What Jepsen's Kafka workload looks for outside transactions, and what only files tell. */
+/** Runs the non-transactional checks of Jepsen's Kafka workload, and compares the replicas' log files. */
 export function checkHistory(history: History): Finding[] {
   return [losses, duplicates, offsets, order, polls, phantoms, replicas].flatMap((check) => check(history));
 }

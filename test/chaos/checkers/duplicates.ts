@@ -1,6 +1,6 @@
 import type { Finding, History } from '../history.ts';
 
-/** Values that are there twice: all producers are idempotent. */
+/** Finds duplicate values. There must be none, because all producers are idempotent. */
 export function duplicates({ finalReads }: History): Finding[] {
   const findings: Finding[] = [];
   for (const [partition, records] of finalReads) {

@@ -1,6 +1,8 @@
 import type { Finding, History } from '../history.ts';
 
-/** Acknowledged records that are not there at the end: lost where later ones were read, unseen at the log's end. */
+/**
+ * Finds missing acknowledged records. They are lost if later records were read, and unseen if at the end of the log.
+ */
 export function losses({ sends, finalReads }: History): Finding[] {
   const findings: Finding[] = [];
   const read = new Map(

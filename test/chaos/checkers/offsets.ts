@@ -1,6 +1,6 @@
 import type { Finding, History } from '../history.ts';
 
-/** One offset, two values: told by an acknowledgement, seen by a consumer, or read at the end. */
+/** Finds offsets with conflicting values across acknowledgements, polls and the final read. */
 export function offsets({ sends, polls, finalReads }: History): Finding[] {
   const findings: Finding[] = [];
   const known = new Map<string, { value: string; by: string }>();

@@ -1,6 +1,6 @@
 import type { Finding, History } from '../history.ts';
 
-/** What a producer sent to one partition lies there in the order in which it was sent. */
+/** Checks that each producer's records appear in a partition in the order in which they were sent. */
 export function order({ sends, finalReads }: History): Finding[] {
   const findings: Finding[] = [];
   const sent = new Map<string, { producer: number; place: number }>();

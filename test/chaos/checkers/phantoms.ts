@@ -1,6 +1,6 @@
 import type { Finding, History } from '../history.ts';
 
-/** Records that nobody sent, that were sent to another partition, or whose producer was told that they are not written. */
+/** Finds records that were never sent, were sent to another partition, or were reported to the producer as rejected. */
 export function phantoms({ sends, polls, finalReads }: History): Finding[] {
   const findings: Finding[] = [];
   const sent = new Map(sends.flatMap((send) => send.values.map((value) => [value, send] as const)));

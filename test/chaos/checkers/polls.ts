@@ -1,8 +1,8 @@
 import type { Finding, History } from '../history.ts';
 
 /**
- * In one session a consumer sees each offset once, in order, and passes over none that there is. It may begin a session
- * wherever it was before, and nowhere beyond: also who goes on from committed offsets sees everything.
+ * Within a session, a consumer must see each existing offset exactly once and in order. A new session may start at any
+ * earlier position but never further ahead, so a consumer that resumes from committed offsets also sees everything.
  */
 export function polls({ polls: all, finalReads }: History): Finding[] {
   const findings: Finding[] = [];

@@ -1,6 +1,6 @@
 import type { Finding, History, ReplicaLog } from '../history.ts';
 
-/** Replicas hold the same batches wherever both hold any, and end at the same offset when all was quiet. */
+/** Checks that replicas have identical batches where their logs overlap, and the same end offset once idle. */
 export function replicas({ replicas: all }: History): Finding[] {
   const findings: Finding[] = [];
   const byPartition = Map.groupBy(all, ({ partition }) => partition);

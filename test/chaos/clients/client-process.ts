@@ -1,4 +1,4 @@
-/** A program that is a client: lines in, lines out. */
+/** A client that runs as a child process and communicates in lines of text. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { dieWithUs } from '../../support/nodes/run-command.ts';
@@ -10,7 +10,7 @@ export interface ClientProcessOptions {
   readonly args: readonly string[];
   /** A line of standard output, or of standard error. */
   line(text: string): void;
-  /** It ended, and nobody had told it to; with what it said last. */
+  /** Called with the last output if the process exits unexpectedly. */
   died(lastWords: string): void;
 }
 
@@ -27,7 +27,7 @@ export class ClientProcess {
     this.#child.stderr.on('data', (chunk: Buffer) => {
       this.#lastWords = (this.#lastWords + chunk.toString()).slice(-keptCharacters);
     });
-    // What is written to a process that has ended is told by its end.
+    // A write fails if the process has exited, which the close handler already reports.
     this.#child.stdin.on('error', () => {});
     this.#ended = new Promise((resolve) => {
       this.#child.once('close', (code, signal) => {
@@ -41,7 +41,7 @@ export class ClientProcess {
     this.#child.stdin.write(text);
   }
 
-  /** Closes its standard input, and waits for its end. */
+  /** Closes the process's standard input and waits for it to exit. */
   finish(): Promise<void> {
     this.#isToEnd = true;
     this.#child.stdin.end();

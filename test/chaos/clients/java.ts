@@ -1,4 +1,4 @@
-/** Apache Kafka's own clients, in one virtual machine: test/support/java/ChaosClient.java. */
+/** Runs Apache Kafka's Java clients in one JVM. See test/support/java/ChaosClient.java. */
 import { join } from 'node:path';
 import { apacheKafkaClasspath, javaFlags } from '../../support/apache/apache-kafka.ts';
 import { javaProgram } from '../../support/apache/java-program.ts';
@@ -17,7 +17,7 @@ export const java: Library = {
 class JavaClient implements LibraryClient {
   readonly #place: LibraryPlace;
   readonly #process: ClientProcess;
-  /** Of what has no outcome yet, by value. */
+  /** The callbacks of pending sends, keyed by value. */
   readonly #waiting = new Map<string, (outcome: SendOutcome) => void>();
   #whenFlushed: () => void = () => {};
 

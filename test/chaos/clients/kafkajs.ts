@@ -1,8 +1,8 @@
 /**
- * kafkajs: an idempotent producer, and a consumer that is a group.
+ * Runs a kafkajs idempotent producer and a single-member consumer group.
  *
- * Its idempotent producer promises one batch at a time only: it counts a batch that failed as never sent, so that one
- * that it sends meanwhile gets the same sequence number, and is taken for the first.
+ * The producer is only idempotent with one batch in flight. It treats a failed batch as never sent, so a concurrent
+ * batch gets the same sequence number and is mistaken for a duplicate.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
@@ -55,7 +55,7 @@ class KafkaJsClient implements LibraryClient {
     await Promise.all([this.#producer.disconnect(), this.#consumer.disconnect()]);
   }
 
-  /** What it does at its start it tries but once. */
+  /** kafkajs does not retry its startup steps. */
   async #retried(run: () => Promise<void>): Promise<void> {
     while (!this.#isClosed) {
       try {
@@ -83,8 +83,8 @@ class KafkaJsClient implements LibraryClient {
   async #consume(): Promise<void> {
     const { topic, seen, surprised } = this.#place;
     const consumer = this.#consumer;
-    // It promises each record at least once. What it had fetched before it joined again may come after that, with no
-    // sign that it goes back then: so going back begins a session here, and only what it passes over is wrong.
+    // kafkajs delivers at least once, and records fetched before a rejoin can arrive after it with no sign of the
+    // rewind. Every rewind therefore starts a new session here, and only skipped records count as errors.
     const sessions = new Map<number, { number: number; next: number }>();
     consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
       if (!restart) surprised('consumer', error.message);

@@ -1,27 +1,27 @@
 /**
- * librdkafka, through kcat: an idempotent producer a partition, whose delivery reports kcat prints, and a consumer.
+ * Runs librdkafka through kcat: a consumer, and one idempotent producer per partition that prints delivery reports.
  *
- * A report names no record. It needs not: an idempotent producer of one partition delivers in the order in which it was
- * given, so that each report is of the oldest record without one; and the offset in it is compared with what is read.
+ * Reports do not identify their record. However, an idempotent producer delivers to a partition in order, so each
+ * report belongs to the oldest pending record. The reported offset is checked against what is consumed.
  */
 import { kcatPath } from '../../support/clients/kcat.ts';
 import type { SendOutcome } from '../history.ts';
 import { ClientProcess } from './client-process.ts';
 import type { Library, LibraryClient, LibraryPlace } from './library.ts';
 
-/** kcat reads so many bytes at a time, and passes over empty lines. */
+/** kcat reads its input in chunks of this size, and skips empty lines. */
 const readBytes = 1024;
 const delivered = /^% Message delivered to partition \d+ \(offset (-?\d+)\)/;
 const failed = /^% Delivery failed for message: (.*)/;
 const fatal = /^% FATAL.*/;
 
-/** It ends where the first metadata take longer. */
+/** kcat exits if the initial metadata takes longer than this. */
 const waitTimeoutSeconds = '600';
 
 const settings = {
   'socket.timeout.ms': 4000,
   'reconnect.backoff.max.ms': 1000,
-  // Records are given up by whoever waits for them.
+  // The harness decides when to give up on a record.
   'message.timeout.ms': 0,
   'enable.idempotence': true,
 } as const;
@@ -68,7 +68,7 @@ class KcatClient implements LibraryClient {
         seen(1, Number(partition), { offset: Number(offset), value });
       },
       died: (lastWords) => {
-        // kcat gives up where the broker that it asks first has not heard of a new topic.
+        // kcat exits if the first broker that it contacts does not know the new topic yet.
         if (hasSeen) surprised('consumer', lastWords);
         else this.#consumer = this.#consume();
       },
@@ -78,7 +78,7 @@ class KcatClient implements LibraryClient {
 
 class KcatProducer {
   readonly #process: ClientProcess;
-  /** Of what has no report yet, the oldest first. */
+  /** The callbacks of sends that have no delivery report yet, oldest first. */
   readonly #waiting: ((outcome: SendOutcome) => void)[] = [];
 
   constructor({ brokers, topic, surprised }: LibraryPlace, partition: number) {

@@ -1,4 +1,4 @@
-/** One client library at work on all partitions of a topic. */
+/** Runs one client library against all partitions of a topic. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Recorder } from '../recorder.ts';
 import type { Library, LibraryClient, LibraryPlace } from './library.ts';
@@ -6,13 +6,13 @@ import type { Library, LibraryClient, LibraryPlace } from './library.ts';
 export interface LibraryLoadOptions extends Pick<LibraryPlace, 'brokers' | 'topic' | 'partitions'> {
   readonly name: string;
   readonly library: Library;
-  /** Each partition has a producer in the history, numbered from here. */
+  /** The history has one producer per partition, numbered from this value. */
   readonly firstProducer: number;
   readonly intervalMs: number;
 }
 
 export class LibraryLoad {
-  /** Records, by partition. */
+  /** Record counts by partition. */
   readonly acknowledged: number[];
   readonly seen: number[];
   readonly name: string;
@@ -39,7 +39,7 @@ export class LibraryLoad {
     });
   }
 
-  /** Until the recorder stops producers, and all that was sent has its outcome. */
+  /** Produces until the recorder stops the producers, then waits for the outcome of every send. */
   async produce(): Promise<void> {
     await Promise.all(this.acknowledged.map((_, partition) => this.#produceTo(partition)));
     await this.#client.flush();
@@ -49,7 +49,7 @@ export class LibraryLoad {
     return this.#client.close();
   }
 
-  /** As applications do, at their own rate: what the cluster does not take waits in the library. */
+  /** Sends at a fixed rate, like an application. The library buffers whatever the cluster cannot accept yet. */
   async #produceTo(partition: number): Promise<void> {
     const { library, intervalMs } = this.#options;
     for (let next = 0; !this.#recorder.isStopping; next++) {

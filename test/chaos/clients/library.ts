@@ -1,4 +1,4 @@
-/** What a client library has to do in a run, whoever wrote it. */
+/** The interface through which a chaos run drives a client library. */
 import type { SeenRecord, SendOutcome } from '../history.ts';
 
 export interface LibraryPlace {
@@ -6,24 +6,24 @@ export interface LibraryPlace {
   readonly brokers: readonly string[];
   readonly topic: string;
   readonly partitions: number;
-  /** What the library's consumer is given. `session`: another one whenever it may begin again at an earlier offset. */
+  /** Reports a consumed record. `session` changes whenever the consumer may have rewound to an earlier offset. */
   seen(session: number, partition: number, record: SeenRecord): void;
-  /** What no application is told while nothing is lost. */
+  /** Reports an error that an application should never see unless data was lost. */
   surprised(by: 'producer' | 'consumer', what: string): void;
 }
 
 /** A producer, and a consumer that reads the topic from its beginning. */
 export interface LibraryClient {
-  /** Resolves when the library says what came of the record; calls are in the order of sending. */
+  /** Resolves when the library reports the record's outcome. Records are sent in call order. */
   send(partition: number, value: string): Promise<SendOutcome>;
-  /** Nothing more will be sent. Resolves when everything that was has its outcome. */
+  /** Called after the last send. Resolves when every send has an outcome. */
   flush(): Promise<void>;
-  /** Ends the consumer; what has no outcome by now is unknown. */
+  /** Closes the consumer. Sends that are still pending get an unknown outcome. */
   close(): Promise<void>;
 }
 
 export interface Library {
-  /** A partition's next record is sent only when the last has its outcome. */
+  /** Whether each partition is limited to one record in flight. */
   readonly isOneAtATime: boolean;
   open(place: LibraryPlace): LibraryClient;
 }

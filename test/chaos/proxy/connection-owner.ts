@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /**
- * Which of the processes holds the end of a loopback connection that has this local port; undefined for none of them.
- * So a proxy knows who connects, whatever is spoken. Linux only.
+ * Returns which of `pids`, if any, owns the loopback socket with this local port. This lets a proxy identify the
+ * connecting node regardless of the protocol. Linux only.
  */
 export function connectionOwner(localPort: number, remotePort: number, pids: Iterable<number>): number | undefined {
   const inode = inodeOf(localPort, remotePort);

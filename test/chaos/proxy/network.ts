@@ -1,4 +1,4 @@
-/** Stands between the nodes of a cluster: each connection between two of them goes through a proxy that knows both. */
+/** Routes every connection between two nodes through a proxy that knows both endpoints. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connectionOwner } from './connection-owner.ts';
 import { type Link, Pump } from './pump.ts';
@@ -17,16 +17,16 @@ export class Network {
   readonly #links = new Map<string, Link>();
   readonly #passages = new Set<Passage>();
   readonly #servers: Server[] = [];
-  /** Connections of processes that are no nodes: they go through untouched. */
+  /** Counts connections from processes other than nodes, which pass through unaffected. */
   strangers = 0;
   passed = 0;
 
-  /** @param pids node ids by pid, of the nodes that run. */
+  /** @param pids returns the IDs of the running nodes, keyed by PID. */
   constructor(pids: () => ReadonlyMap<number, number>) {
     this.#pids = pids;
   }
 
-  /** Listens on `port` for what is meant for the node `to` at `target`. */
+  /** Listens on `port`, and forwards connections to node `to` at port `target`. */
   listen(port: number, to: number, target: number): Promise<void> {
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => this.#accept(socket, to, target));
     this.#servers.push(server);
@@ -36,19 +36,19 @@ export class Network {
     });
   }
 
-  /** One way. */
+  /** Blocks one direction only. */
   block(from: number, to: number): void {
     this.#linkOf(from, to).isBlocked = true;
     this.#changed();
   }
 
-  /** One way. */
+  /** Delays one direction only. */
   delay(from: number, to: number, delayMs: number): void {
     this.#linkOf(from, to).delayMs = delayMs;
     this.#changed();
   }
 
-  /** Ends the connections between two nodes as a router that was restarted does. */
+  /** Resets the connections between two nodes, as a router restart would. */
   reset(one: number, other: number): void {
     for (const { from, to, sockets } of this.#passages) {
       if ((from === one && to === other) || (from === other && to === one)) {
@@ -74,7 +74,7 @@ export class Network {
     socket.on('error', () => {});
     const pids = this.#pids();
     const pid = connectionOwner(socket.remotePort ?? 0, socket.localPort ?? 0, pids.keys());
-    // Node 0 stands for everybody else.
+    // Node 0 represents any process that is not a node.
     const from = (pid === undefined ? undefined : pids.get(pid)) ?? 0;
     if (from === 0) this.strangers += 1;
     else this.passed += 1;

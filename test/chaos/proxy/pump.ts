@@ -1,19 +1,19 @@
 import type { Socket } from 'node:net';
 
-/** What happens to bytes on their way from one node to another. */
+/** The faults on the link from one node to another. */
 export interface Link {
-  /** Bytes stay where they are, and so does the news that a connection ended. */
+  /** A blocked link holds back both data and the closing of connections. */
   isBlocked: boolean;
   delayMs: number;
 }
 
 interface Waiting {
   readonly dueMs: number;
-  /** Null: the connection ended. */
+  /** Null marks the end of the connection. */
   readonly bytes: Buffer | null;
 }
 
-/** Bytes read and not yet passed on, above which the source is not read. */
+/** The source is paused while more than this many bytes are buffered. */
 const maxWaitingBytes = 1 << 20;
 
 /** One direction of a connection. */
@@ -37,7 +37,7 @@ export class Pump {
     if (link.isBlocked) source.pause();
   }
 
-  /** Passes on what may go; call it when the link changed. */
+  /** Forwards the data that is due. Call this whenever the link changes. */
   drain(): void {
     clearTimeout(this.#timer);
     while (!this.#link.isBlocked && this.#waiting.length > 0 && !this.#sink.writableNeedDrain) {

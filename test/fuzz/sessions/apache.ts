@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
-/** Runs one tool of Apache Kafka's against the node. */
+/** Runs one of Apache Kafka's tools against the node. */
 type Run = (mainClass: string, args: readonly string[], input?: string) => Promise<void>;
 
-/** @param directories where the node, whose id is 1, keeps its logs. */
+/** @param directories the log directories of the node, whose ID is 1. */
 export async function apacheSession(bootstrap: string, directories: readonly string[]): Promise<void> {
   const tools = new ApacheTools();
   const run: Run = async (mainClass, args, input = '') => {
@@ -41,7 +41,7 @@ async function readInGroup(run: Run): Promise<void> {
   const group = ['--group', 'readers'];
   const consume = ['--topic', 't0', ...group, '--max-messages', '2', '--timeout-ms', '60000'];
   await run(tool.consoleConsumer, [...consume, '--from-beginning']);
-  // Goes on from what was committed, and asks whether that is still of the log that it was of.
+  // Resumes from the committed offsets, which the consumer validates against the leader epoch.
   await run(tool.consoleConsumer, [...consume, '--command-property', 'group.instance.id=instance-0']);
   await run(tool.consumerGroups, ['--list', '--state']);
   for (const what of ['--offsets', '--members', '--state']) {

@@ -36,10 +36,10 @@ async function changeTopics(admin: kafkajs.Admin): Promise<void> {
   await admin.deleteTopics({ topics: ['made'] });
 }
 
-/** Two members: the second one's coming is a rebalance, and so is its going. */
+/** Uses two members, so that the group rebalances when the second one joins and when it leaves. */
 async function readInGroup(kafka: kafkajs.Kafka, admin: kafkajs.Admin): Promise<void> {
   const groupId = 'g0';
-  // It reads neither snappy nor lz4.
+  // kafkajs supports neither snappy nor lz4.
   const topic = 'orders';
   const join = async (): Promise<{ consumer: kafkajs.Consumer; joined: () => number }> => {
     const consumer = kafka.consumer({ groupId, heartbeatInterval: 100 });

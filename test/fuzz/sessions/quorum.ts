@@ -1,4 +1,4 @@
-/** What nodes say to each other: three of them, each known to the others by ports of the recorder's. */
+/** Records the traffic between three nodes, which reach each other through the recorder's ports. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
@@ -9,7 +9,7 @@ import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import type { FrameRecorder } from '../support/frame-recorder.ts';
 
-/** Snapshots of the metadata are made soon, and the log before them goes, so that who comes late fetches one. */
+/** Snapshots are taken early and the log before them is deleted, so that a late node has to fetch a snapshot. */
 const properties = {
   'metadata.log.max.record.bytes.between.snapshots': '2000',
   'internal.metadata.log.segment.bytes': '2000',
@@ -24,7 +24,7 @@ async function nodeAt(recorder: FrameRecorder, place: Place, places: readonly Pl
   await recorder.relay(place.port, own!.port);
   await recorder.relay(place.controllerPort, own!.controllerPort);
   const listeners = `PLAINTEXT://127.0.0.1:${own!.port},CONTROLLER://127.0.0.1:${own!.controllerPort}`;
-  // Of several directories the controller is told which holds what.
+  // With several log directories, brokers report their replicas' directories to the controller.
   const home = makeTempDir('millrace-record-');
   const node = new ClusterNode(place, places, {
     properties: {
@@ -66,7 +66,7 @@ export async function quorumSession(recorder: FrameRecorder): Promise<void> {
   }
 }
 
-/** Records on three replicas, by a producer that asks for an id. */
+/** Writes to three replicas with a producer that requests a producer ID. */
 async function replicate(places: readonly Place[]): Promise<void> {
   const brokers = places.map(({ port }) => `127.0.0.1:${port}`);
   const kafka = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING });

@@ -1,4 +1,4 @@
-/** Record batches: those that producers send, those that lie, and those that burst. */
+/** Generates valid record batches, malformed batches and decompression bombs. */
 import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
@@ -13,11 +13,11 @@ import { mutate, mutateShape } from '../mutate.ts';
 
 export interface MadeBatch {
   readonly bytes: Uint8Array;
-  /** As a producer would send it. */
+  /** Whether the batch is valid, as a real producer would send it. */
   readonly isSound: boolean;
 }
 
-/** A batch as built, and records that were broken before they were compressed. */
+/** A valid batch, and variants whose records were corrupted before compression. */
 interface Template {
   readonly codec: CompressionCodec;
   readonly whole: Uint8Array;
@@ -28,7 +28,7 @@ const codecs = Object.values(compressionCodec);
 const templatesPerCodec = 12;
 const bombOneIn = 3000;
 
-/** Compressing takes its time, so what is compressed is made once. */
+/** Builds compressed batches only once, because compression is slow. */
 export class BatchMaker {
   readonly #templates: readonly Template[];
   readonly #hostile: readonly Uint8Array[];
@@ -93,7 +93,7 @@ async function makeTemplate(codec: CompressionCodec, random: SeededRandom, nowMs
     withRecords(plain, await compression.compress(codec, inside, undefined), codec);
   const brokenInside: Uint8Array[] = [];
   for (let i = 0; i < 8; i++) brokenInside.push(await compressed(brokenVarints(records, random)));
-  // A batch where there should be records, compressed twice over.
+  // A whole batch in place of the records, and records that are compressed twice.
   brokenInside.push(await compressed(plain), await compressed((await compressed(records)).subarray(batchHeaderBytes)));
   return { codec, whole: await compressed(records), brokenInside };
 }
@@ -113,7 +113,7 @@ function buildRecords(random: SeededRandom, nowMs: number): Uint8Array {
   return builder.build(checksum).slice();
 }
 
-/** Varints that never end, counts and lengths that are more than there is, truncated records. */
+/** Produces unterminated varints, oversized counts and lengths, and truncated records. */
 function brokenVarints(records: Uint8Array, random: SeededRandom): Uint8Array {
   if (random.oneIn(3)) return mutate(records, random);
   const changed = records.slice();
@@ -122,7 +122,7 @@ function brokenVarints(records: Uint8Array, random: SeededRandom): Uint8Array {
   return changed;
 }
 
-/** The header of `batch` before other records. */
+/** Combines the header of `batch` with different records. */
 function withRecords(batch: Uint8Array, records: Uint8Array, codec: number): Uint8Array {
   const made = new Uint8Array(batchHeaderBytes + records.length);
   made.set(batch.subarray(0, batchHeaderBytes));
@@ -177,7 +177,7 @@ function headerChanged(batch: Uint8Array, random: SeededRandom): Uint8Array {
   return batch;
 }
 
-/** A batch in a batch's records, or several after each other. */
+/** Nests one batch inside another's records, or concatenates the two. */
 function nested(outer: Uint8Array, inner: Uint8Array, random: SeededRandom): Uint8Array {
   if (random.oneIn(2))
     return Uint8Array.from(Buffer.concat([outer, inner.subarray(0, random.below(inner.length + 1))]));

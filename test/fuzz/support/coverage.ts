@@ -1,4 +1,4 @@
-/** Which lines were run, asked of V8 itself. */
+/** Collects line coverage directly from V8. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { stripTypeScriptTypes } from 'node:module';
@@ -11,7 +11,7 @@ export interface FolderCoverage {
   readonly lines: number;
   readonly covered: number;
   readonly percent: number;
-  /** Percent by file, for those below the rest. */
+  /** Percentages for the files with lower coverage than the rest. */
   readonly files: Readonly<Record<string, number>>;
 }
 
@@ -28,7 +28,7 @@ export class Coverage {
     this.#session = session;
   }
 
-  /** Before the code in question is loaded, or what ran until then is not seen. */
+  /** Call this before loading the code under test, because earlier execution is not recorded. */
   static async start(): Promise<Coverage> {
     const session = new Session();
     session.connect();
@@ -60,12 +60,12 @@ function coverageOf(folder: string, ranges: ReadonlyMap<string, readonly Range[]
   return { lines, covered, percent: percent(covered, lines), files };
 }
 
-/** Lines that hold code once types and comments are gone; one counts as run when no part of it was left out. */
+/** Counts the lines with code other than types and comments. A line is covered only if all of it ran. */
 function linesOf(path: string, ranges: readonly Range[] | null): { lines: number; covered: number } {
   const source = readFileSync(path, 'utf8');
   const code = withoutComments(stripTypeScriptTypes(source));
   const wasRun = new Uint8Array(code.length).fill(ranges === null ? 0 : 1);
-  // Inner ranges say more than those around them.
+  // Inner ranges override the ranges that enclose them.
   const outerFirst = [...(ranges ?? [])].sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset);
   for (const { startOffset, endOffset, count } of outerFirst) wasRun.fill(count > 0 ? 1 : 0, startOffset, endOffset);
   let [lines, covered, at] = [0, 0, 0];
@@ -81,7 +81,7 @@ function linesOf(path: string, ranges: readonly Range[] | null): { lines: number
   return { lines, covered };
 }
 
-/** Blanks in place of comments, so that positions stay. */
+/** Replaces comments with spaces, which preserves positions. */
 function withoutComments(code: string): string {
   const blank = (text: string): string => text.replace(/[^\n]/g, ' ');
   return code.replace(/\/\*[\s\S]*?\*\//g, blank).replace(/(^|\s)\/\/[^\n]*/g, blank);

@@ -1,6 +1,6 @@
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 
-/** What happens to files: truncated, lengthened, overwritten, with a few bytes changed. */
+/** Corrupts a file by truncating, extending or overwriting it, or by changing a few bytes. */
 export function damage(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   const kind = random.below(5);
   if (kind === 0) return bytes.slice(0, random.below(bytes.length + 1));
@@ -22,7 +22,7 @@ export function damage(bytes: Uint8Array, random: SeededRandom): Uint8Array {
   return damaged;
 }
 
-/** Text with a few characters changed, and words in place of others. */
+/** Corrupts text by changing a few characters or substituting words. */
 export function damageText(text: string, words: readonly string[], random: SeededRandom): string {
   let damaged = text;
   for (let n = 1 + random.below(3); n > 0; n--) {

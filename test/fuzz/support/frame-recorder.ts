@@ -1,4 +1,4 @@
-/** Stands between clients and nodes, and keeps the requests that pass. */
+/** A proxy between clients and nodes that records the requests. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { apiRow } from '#engine/protocol/api-table.ts';
@@ -7,15 +7,15 @@ import { settings } from '../../support/worlds/controller-fixture.ts';
 
 const largestFrameBytes = 3000;
 const framesEach = 4;
-/** Requests that name another cluster are refused before anything else is looked at. */
+/** Requests with a different cluster ID would be rejected before any other processing. */
 const clusterRecorded = Buffer.from(clusterId).toString('hex');
 const clusterOfFuzzer = Buffer.from(settings.clusterId).toString('hex');
 
 export class FrameRecorder {
-  /** By API and version, then the frame without its correlation id. */
+  /** The frames without their correlation IDs, keyed by API and version. */
   readonly #frames = new Map<string, Set<string>>();
 
-  /** One frame a line, as the file has them. */
+  /** One frame per line, in the format of the file. */
   get lines(): string[] {
     return [...this.#frames].flatMap(([name, frames]) => [...frames].map((frame) => `${name} ${frame}`)).sort();
   }
@@ -24,7 +24,7 @@ export class FrameRecorder {
     return this.#frames.size;
   }
 
-  /** Whoever connects to `port` of 127.0.0.1 talks to the node at `nodePort`. */
+  /** Forwards connections from `port` on 127.0.0.1 to the node at `nodePort`. */
   async relay(port: number, nodePort: number): Promise<void> {
     const server = createServer((socket) => this.#passOn(socket, nodePort));
     server.listen(port, '127.0.0.1');

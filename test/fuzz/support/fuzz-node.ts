@@ -1,6 +1,6 @@
 /**
- * A whole node in one thread and without a socket: two shards on simulated disks, the controller, its publishing into
- * the shared columns, the coordinator's end of the rings, and the controller's listener.
+ * A complete node in one thread, without sockets: two shards on simulated disks, the controller and its listener, the
+ * metadata publisher, and the coordinator's end of the rings.
  */
 
 import assert from 'node:assert/strict';
@@ -53,11 +53,11 @@ import type { Known } from './request-maker.ts';
 import { FuzzFailure } from './target.ts';
 
 const shards = 2;
-/** What requests may name, make and delete. */
+/** The topics that requests may use, create and delete. */
 const poolTopics = ['t0', 't1', 'orders', 'compacted', 'late', 'a.b_c-d'];
-/** Only the checks after each stretch use it; no request names it. */
+/** A topic that only the periodic health checks use. Fuzzed requests never name it. */
 export const steadyTopic = 'steady';
-/** Topic settings that broker settings may not reach. */
+/** Topic-level overrides, so that fuzzed broker configs cannot affect the topic. */
 const steadyConfigs = {
   'max.message.bytes': '1048588',
   'min.insync.replicas': '1',
@@ -68,12 +68,12 @@ const steadyConfigs = {
   'cleanup.policy': 'delete',
   'segment.bytes': '1073741824',
 };
-/** With these changed nothing could be asked any more. */
+/** Changing these configs could block all further requests. */
 const settingsLeftAlone = /^max\.connections|^socket\.|^queued\./;
 
 const origin = { identity: ownIdentity, clientId: 'fuzz' };
 
-/** The native codecs but for what they leave to a thread of the pool: when that is done is chance. */
+/** Uses the native codecs except for compression, whose thread pool would make the timing nondeterministic. */
 const compressionHere: Compression = { ...compression, compress: plainCompression.compress };
 
 /** Background jobs in the same thread, so that a seed gives the same order each time. */
@@ -86,9 +86,9 @@ const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment
   ...jobsOver(disk, { compression: compressionHere }),
 });
 
-/** The quorum that the controller's listener is part of. It has a log of its own: the controller's is in memory. */
+/** Starts the quorum behind the controller's listener. Its log is separate from the controller's in-memory log. */
 async function startQuorum(): Promise<TestNode> {
-  // Requests make it believe that there are others; none of them responds.
+  // Fuzzed requests can introduce other nodes, which never respond.
   const send = (correlation: number): void => void setImmediate(() => node.driver.onNoResponse(correlation));
   const node: TestNode = await openNode(new SimulatedDisk(), { staticVoters: [testVoter()], send });
   await node.driver.start();
@@ -135,7 +135,7 @@ export class FuzzNode {
   readonly image = new MetadataImage();
   readonly known: Known;
   readonly listener: ControllerListener;
-  /** Why a connection was closed last. */
+  /** The reason for the most recent connection close. */
   closedFor = '';
   private readonly log = new MemoryMetadataLog();
   private readonly controllerClock = new SteppedClock();
@@ -209,7 +209,7 @@ export class FuzzNode {
     this.known = { topics: [], configNames: namesOfConfigs(), clusterId: settings.clusterId, members: [] };
   }
 
-  /** As the broker's registration does when it finds that an admin, or a broker in its name, has let it go. */
+  /** Registers again, as a real broker does after an admin or another broker with its ID has unregistered it. */
   async stayRegistered(): Promise<void> {
     if (this.image.committed.brokers.get(settings.nodeId)?.fenced !== false) await this.register();
   }
@@ -262,7 +262,7 @@ export class FuzzNode {
     return node;
   }
 
-  /** Topics of the pool with the ids that they have now: they are deleted and made again. */
+  /** Refreshes the IDs of the pool's topics, because requests delete and recreate them. */
   refreshKnown(): void {
     const { committed } = this.image;
     const topics = poolTopics.map((name) => ({
@@ -285,26 +285,26 @@ export class FuzzNode {
     return client;
   }
 
-  /** Time goes by, for the broker and for the quorum. */
+  /** Advances the clocks of the broker and the quorum. */
   advance(ms: number): void {
     this.group.clock.advance(ms);
     this.quorum.clock.advance(ms);
   }
 
-  /** Takes turns until `isDone`, or until there was nothing to do for so many looks. */
+  /** Runs turns until `isDone`, or until the node has been idle for `idleLooks` checks. */
   async settle(isDone: () => boolean, idleLooks = 6): Promise<void> {
     const { group } = this;
     for (let idle = 0; idle < idleLooks && !isDone(); idle++) {
       while (group.turn()) idle = 0;
       if (isDone()) break;
-      // Long responses are made in steps.
+      // Large responses are built incrementally.
       for (const clock of [group.clock, this.controllerClock]) if (clock.fireDue()) idle = 0;
       await new Promise((resolve) => setImmediate(resolve));
     }
     this.checkFailures();
   }
 
-  /** What was logged as failed since the last call, and what no caller caught. */
+  /** Throws if a failure was logged since the last call, or if an error went uncaught. */
   checkFailures(): void {
     const failures = [...this.group.failures, ...this.quorum.failures];
     if (failures.length > 0) throw new FuzzFailure('a turn failed', { cause: failures[0] });
@@ -319,7 +319,7 @@ export class FuzzNode {
     }
   }
 
-  /** Lets waits on the doorbells end, which would keep this world's memory. */
+  /** Ends pending waits on the doorbells, which would otherwise retain this node's memory. */
   close(): void {
     this.coordinator.close();
     this.listener.close();

@@ -5,12 +5,12 @@ import { runInNewContext } from 'node:vm';
 setFlagsFromString('--expose-gc');
 const gc = runInNewContext('gc') as () => void;
 
-/** What worlds that are over held is given back now, and not when the heap is full. */
+/** Frees the memory of finished rounds now, instead of when the heap is full. */
 export function collectGarbage(): void {
   gc();
 }
 
-/** Memory that is held after all garbage is collected: of the heap and, outside of it, of buffers. */
+/** Returns the heap and buffer memory that remains after a full garbage collection. */
 export async function heldBytes(): Promise<number> {
   for (let n = 0; n < 3; n++) {
     gc();

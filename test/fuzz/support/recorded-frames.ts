@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** One frame a line, in hexadecimal and without its size: what clients sent to a node. See record.ts. */
+/** Recorded client requests: one frame per line, in hexadecimal and without the size prefix. See record.ts. */
 export const recordedFile = join(import.meta.dirname, '../recorded-frames.txt');
 
 let frames: readonly Uint8Array[] | undefined;

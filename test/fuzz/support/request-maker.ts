@@ -1,4 +1,4 @@
-/** Requests made from the schemas: valid values where the field's name tells what is valid, limits, and absurdities. */
+/** Generates requests from the schemas, with valid values (inferred from field names), boundary values and nonsense. */
 import type { Field, Message } from '../../../tools/generate/schema.ts';
 import { contains } from '../../../tools/generate/version-range.ts';
 import type { Sample, SampleValue } from '../../golden/message-samples.ts';
@@ -6,12 +6,12 @@ import { integerRanges } from '../../support/samples/integer-ranges.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { BatchMaker } from './batch-maker.ts';
 
-/** What there is in the world that requests are made for. */
+/** The existing entities that generated requests can refer to. */
 export interface Known {
   readonly topics: readonly { readonly name: string; readonly id: string }[];
   readonly configNames: readonly string[];
   readonly clusterId: string;
-  /** Who is, or was, in a group; the newest last. */
+  /** Current and former group members, newest last. */
   members: readonly KnownMember[];
 }
 
@@ -22,7 +22,7 @@ export interface KnownMember {
   readonly generationId: number;
 }
 
-/** How far from what is valid a request may go: in how many of its fields out of a hundred. */
+/** The percentage of a request's fields that may be invalid. */
 export type Wildness = 0 | 5 | 40;
 
 const words = [
@@ -42,21 +42,21 @@ const words = [
   '9999999999999',
 ];
 const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
-/** Stands for as many bytes that are no UTF-8: each is read as a character of three. */
+/** A placeholder that is later replaced by invalid UTF-8. Each such byte decodes to a three-byte character. */
 const toBeBroken = 'A'.repeat(12_000);
 const longest = { few: 4, many: 300 } as const;
 const groupIds = ['readers', 'g0', 'g1'];
 const maxMembers = 12;
-/** Members join, sync and commit only where these are as others in their group say them. */
+/** Members can only join, sync and commit if these values match the rest of their group. */
 const protocolName = 'range';
 const groupWords: Readonly<Record<string, string>> = { protocoltype: 'consumer', protocolname: protocolName };
 
-/** `members` with one more, and without those that were met long ago. */
+/** Adds a member to `members`, and drops the oldest ones. */
 export function withMember(members: readonly KnownMember[], member: KnownMember): readonly KnownMember[] {
   return [...members.filter(({ memberId }) => memberId !== member.memberId), member].slice(-maxMembers);
 }
 
-/** Breaks the texts of an encoded request that are made to be; null where there are none. */
+/** Replaces the placeholders in an encoded request with invalid UTF-8. Returns null if there are none. */
 export function brokenTexts(frame: Uint8Array): Uint8Array | null {
   const broken = Buffer.from(frame);
   let isBroken = false;
@@ -74,10 +74,10 @@ export class RequestMaker {
   readonly #message: Message;
   readonly #version: number;
   readonly #wildness: Wildness;
-  /** In whose name the request is, where it is of a group. */
+  /** The member that sends the request, for group APIs. */
   readonly #member: KnownMember;
   #elementsLeft = 600;
-  /** One of the texts is to be broken. */
+  /** Whether one of the strings should become invalid UTF-8. */
   #breaksText = false;
 
   constructor(
@@ -129,7 +129,7 @@ export class RequestMaker {
     const length = Math.min(wanted, this.#elementsLeft);
     this.#elementsLeft -= length;
     const list = Array.from({ length }, () => this.#one(field));
-    // The same element twice over is what clients send by mistake.
+    // Clients sometimes send duplicate elements by mistake.
     if (list.length > 0 && this.#random.oneIn(8)) list.push(list[0]!);
     return list;
   }
@@ -227,7 +227,7 @@ export class RequestMaker {
 
   #likelyInteger(name: string): bigint {
     const random = this.#random;
-    // Some members outlast the checks between stretches of cases.
+    // Some sessions are long enough to survive the periodic health checks.
     if (/sessiontimeout/.test(name)) return BigInt(pick(random, [6000, 1_000_000]));
     if (/generation/.test(name)) return BigInt(random.oneIn(8) ? -1 : this.#member.generationId);
     if (/wait|timeout/.test(name)) return BigInt(random.below(200));
@@ -253,7 +253,7 @@ export class RequestMaker {
   }
 }
 
-/** Fields that most clients leave null, and that turn a request into another when they are set. */
+/** Fields that most clients leave null, and that change the meaning of a request when set. */
 function isSeldomSet(name: string): boolean {
   return /transactionalId/i.test(name);
 }

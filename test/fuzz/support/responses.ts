@@ -10,7 +10,7 @@ interface Commit {
   }[];
 }
 
-/** Of what `max.message.bytes` allows of the offsets topic, with room for what belongs to each record. */
+/** Approximates the offsets topic's `max.message.bytes`, allowing for per-record overhead. */
 const largestCommitBytes = 1_000_000;
 const recordOverheadBytes = 100;
 
@@ -22,9 +22,7 @@ interface Suspect {
   readonly resources?: readonly { readonly configs?: readonly { readonly configOperation?: number }[] }[];
 }
 
-/**
- * Where Apache Kafka itself returns UNKNOWN_SERVER_ERROR, without a word, and so do we: why, in a request of this API.
- */
+/** Returns why this request may get UNKNOWN_SERVER_ERROR without a message, in the cases where Apache Kafka does so. */
 export function unknownErrorCause(key: number, request: object | undefined): string | undefined {
   const { isolationLevel, topics, resources } = (request ?? {}) as Suspect;
   const isRead = key === apiKey.Fetch || key === apiKey.ListOffsets;
@@ -56,9 +54,7 @@ function commitBytes({ groupId = '', topics = [] }: Commit = {}): number {
   return bytes;
 }
 
-/**
- * Error codes anywhere in a response are Kafka's, and one that says "unknown" says what, or there is a known `cause`.
- */
+/** Checks that all error codes are Kafka's, and that UNKNOWN_SERVER_ERROR has either a message or a known `cause`. */
 export function checkErrorCodes(response: unknown, what: string, cause: string | undefined): void {
   if (Array.isArray(response)) {
     for (const one of response) if (typeof one === 'object') checkErrorCodes(one, what, cause);

@@ -11,13 +11,13 @@ export interface TargetReport {
 export interface RunOptions {
   readonly seed: number;
   readonly cases: number;
-  /** Failures after which a target is given up. */
+  /** The number of failures after which a target is abandoned. */
   readonly maxFailures: number;
   /** Called after every round. */
   readonly progress?: (target: FuzzTarget, cases: number) => void;
 }
 
-/** The part of all cases that each target gets. */
+/** Divides the cases among the targets by weight. */
 export function shareOut(targets: readonly FuzzTarget[], cases: number): Map<FuzzTarget, number> {
   const sum = targets.reduce((total, { weight }) => total + weight, 0);
   return new Map(targets.map((target) => [target, Math.ceil((cases * target.weight) / sum)]));
@@ -46,7 +46,7 @@ interface RoundOutcome {
   readonly failure: string | undefined;
 }
 
-/** One world and its cases, up to the first that fails. Chance comes from target, seed, round and case alone. */
+/** Runs a round's cases until one fails. Randomness depends only on the target, seed, round and case number. */
 export async function runRound(target: FuzzTarget, seed: number, round: number, cases: number): Promise<RoundOutcome> {
   let decoded = 0;
   let number = 0;

@@ -1,4 +1,4 @@
-/** What a listener serves, as it says itself, with what is needed to speak it. */
+/** The APIs that a listener advertises, with their codecs. */
 import { type ApiRow, apiRow } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
@@ -38,7 +38,7 @@ export function encodeBody(codec: MessageCodec, message: object, version: number
   return writer.toBytes();
 }
 
-/** A frame without its size. */
+/** Builds a frame without its size prefix. */
 export function requestOf(row: ApiRow, version: number, correlationId: number, body: Uint8Array): Buffer {
   const clientId = Buffer.from('fuzz');
   const head = Buffer.alloc(10 + clientId.length + (row.requestHeaderVersion(version) >= 2 ? 1 : 0));
@@ -50,7 +50,7 @@ export function requestOf(row: ApiRow, version: number, correlationId: number, b
   return Buffer.concat([head, body]);
 }
 
-/** Frames as they go over the wire. */
+/** Adds the size prefix to a frame. */
 export function withSize(frame: Uint8Array, size: number = frame.length): Buffer {
   const sized = Buffer.alloc(4 + frame.length);
   sized.writeInt32BE(size, 0);
@@ -58,19 +58,19 @@ export function withSize(frame: Uint8Array, size: number = frame.length): Buffer
   return sized;
 }
 
-/** `made`: by an encoder of ours; `response`: by a node, which may quote what it was sent; `foreign`: by anybody. */
+/** The source of bytes: Millrace's encoder (`made`), a node that may echo its input (`response`), or anything else. */
 export type Origin = 'made' | 'response' | 'foreign';
 
 export interface Read {
   readonly message: object;
-  /** It can be written: broken UTF-8 grows when it is read, perhaps beyond what a field holds; tags may be out of order. */
+  /** Whether the message can be re-encoded. Invalid UTF-8 may outgrow its field, and tags may be out of order. */
   readonly canBeWritten: boolean;
 }
 
 /**
- * What `bytes` say, and whether they say it again when written: the same bytes, or, where theirs were not in the form
- * that an encoder chooses (long varints, tags that repeat defaults, broken UTF-8), bytes that mean the same.
- * Undefined: no such message, which only foreign bytes may come to.
+ * Decodes `bytes` and checks that they round-trip. Non-canonical input (overlong varints, tagged defaults, invalid
+ * UTF-8) only has to re-encode to an equivalent message. Returns undefined if decoding fails, which is only allowed for
+ * foreign bytes.
  */
 export function readAndCompare(
   codec: MessageCodec,

@@ -1,4 +1,6 @@
-/** The world still serves: a record goes to each partition of a topic that no request names, and comes back. */
+/**
+ * Checks that the node still works, by producing to and fetching from each partition of a topic that is never fuzzed.
+ */
 
 import { apiRow } from '#engine/protocol/api-table.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';

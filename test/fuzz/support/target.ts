@@ -1,30 +1,29 @@
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 
-/** What became of one case. */
 export interface CaseOutcome {
-  /** The bytes were read as what they claim to be. */
+  /** Whether the input was decoded successfully. */
   readonly decoded: boolean;
 }
 
-/** One world, recreated for every round: the same seed and number of a round give the same cases in it. */
+/** The state of one round, created afresh each time. The same seed and round number produce the same cases. */
 export interface FuzzRound {
   /** Throws FuzzFailure, or whatever the code under test threw. */
   run(random: SeededRandom): CaseOutcome | Promise<CaseOutcome>;
-  /** Looks at what only the end of a round shows. */
+  /** Runs the checks that are only possible at the end of a round. */
   end?(): void | Promise<void>;
-  /** Lets its memory go, also after a failure. */
+  /** Releases the round's memory, even after a failure. */
   close?(): void;
 }
 
 export interface FuzzTarget {
   readonly name: string;
-  /** Its part of all cases. */
+  /** The target's relative share of the cases. */
   readonly weight: number;
   readonly casesPerRound: number;
   begin(random: SeededRandom): FuzzRound | Promise<FuzzRound>;
 }
 
-/** Something happened that no input may bring about. */
+/** Signals behaviour that no input should be able to cause. */
 export class FuzzFailure extends Error {
   override readonly name = 'FuzzFailure';
 }

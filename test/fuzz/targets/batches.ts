@@ -1,4 +1,4 @@
-/** Record batches at validation, inflating, recompressing and walking, under what topics may ask. */
+/** Fuzzes the validation, decompression, recompression and iteration of record batches under various topic configs. */
 import { compressionCodec } from '#engine/base/codec.ts';
 import { completeBatch } from '#engine/log/validation/complete-batch.ts';
 import { validateBatch } from '#engine/log/validation/validate-batch.ts';
@@ -88,7 +88,7 @@ function refused({ errorCode: code, reason }: { errorCode: number; reason: strin
   return { decoded: false };
 }
 
-/** Readers of what was never validated go no further than the bytes. */
+/** Readers must stay in bounds even on unvalidated data. */
 function walkAll(bytes: Uint8Array): void {
   const walk = new BatchWalk(bytes);
   let previous = -1;
@@ -111,7 +111,7 @@ function readAll(bytes: Uint8Array, at: number): number {
   return cursor.fault === null ? count : -1;
 }
 
-/** What was accepted holds as many records as it says; of a whole batch the same bytes are made again. */
+/** An accepted batch must contain its declared number of records, and a valid batch must rebuild to the same bytes. */
 function accepted(stored: Uint8Array, recordCount: number, { isSound }: MadeBatch): CaseOutcome {
   if (batchSizeBytes(stored, 0) !== stored.length || batchRecordCount(stored, 0) !== recordCount) {
     throw new FuzzFailure('accepted with another size or count');

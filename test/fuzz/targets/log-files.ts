@@ -1,4 +1,4 @@
-/** Whatever bytes the files of a partition hold, opening and reading them ends in records or in a typed failure. */
+/** Opening and reading a partition must yield records or a typed failure, whatever its files contain. */
 import assert from 'node:assert/strict';
 import { DiskError } from '#engine/base/disk.ts';
 import { completed, promised } from '#engine/base/promised.ts';
@@ -16,7 +16,7 @@ import type { FuzzTarget } from '../support/target.ts';
 const config = { segmentBytes: 700, indexIntervalBytes: 100 };
 type Files = Readonly<Record<string, Uint8Array>>;
 
-/** Index, time index, transaction index, snapshots, epochs, metadata: all that a partition with transactions has. */
+/** Creates every file of a transactional partition: all three indexes, snapshots, leader epochs and metadata. */
 async function sampleFiles(isClosed: boolean): Promise<Files> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
@@ -36,7 +36,7 @@ async function sampleFiles(isClosed: boolean): Promise<Files> {
   return disk.contents();
 }
 
-/** The same records in the old formats, alone and several in one. */
+/** Writes the same records in the legacy message formats, both singly and in wrapper messages. */
 async function oldSampleFiles(): Promise<Files> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });

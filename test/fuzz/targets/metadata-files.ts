@@ -1,4 +1,4 @@
-/** A node's metadata directory, damaged: it is loaded, started and written to, or refused with a typed failure. */
+/** With a corrupt metadata directory, a node must either load, start and append, or fail with a typed error. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { DiskError } from '#engine/base/disk.ts';
 import { LogError } from '#engine/log/log-error.ts';
@@ -28,7 +28,7 @@ const typed = [
   MetadataLogError,
 ];
 
-/** A node that has led three times, with a log of some segments and snapshots. */
+/** Creates the files of a node that has been leader three times, with several segments and snapshots. */
 async function sampleFiles(): Promise<Files> {
   const disk = new SimulatedDisk();
   const quorum = { kind: 'initial-controllers', voters: [testVoter()] } as const;
@@ -45,7 +45,7 @@ async function sampleFiles(): Promise<Files> {
   return disk.contents();
 }
 
-/** Whether the node came to lead, and could write. */
+/** Returns whether the node became leader and could append. */
 async function useNode(disk: SimulatedDisk): Promise<boolean> {
   await loadStorage({ disks: [disk], metadata: disk }, 1, environment);
   await readBootstrapRecords(disk, environment);

@@ -1,7 +1,7 @@
 /**
- * Requests of every API and version that a listener names, at connections, dispatch and handlers as they are: made from
- * the schemas, mutated, recorded from real clients, with broken headers and frames, whole or in pieces, one by one or
- * many at once.
+ * Fuzzes the real connections, dispatch and handlers with every API and version that a listener advertises. Requests
+ * are generated from the schemas, mutated or recorded from real clients, and may have corrupt headers and framing. They
+ * arrive whole or in fragments, and singly or pipelined.
  */
 import assert from 'node:assert/strict';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -36,7 +36,7 @@ type ListenerName = 'broker' | 'controller';
 const casesPerCheck = 100;
 const maxConcurrent = 9;
 const betweenChecksMs = 60_000;
-/** A wait that is shorter is waited for; a longer one ends when its client goes. */
+/** Shorter delays are waited out. For longer ones, the client disconnects. */
 const longestWaitMs = 5000;
 
 let batches: Promise<BatchMaker> | undefined;
@@ -56,13 +56,13 @@ export function requestsTarget(listener: ListenerName, weight: number): FuzzTarg
   };
 }
 
-/** A frame that was sent, and what may come of it. */
+/** A sent frame, with the information needed to check its response. */
 interface Sent {
   readonly frame: Uint8Array;
   readonly api: ServedApi | undefined;
   readonly version: number;
   readonly correlationId: number;
-  /** Undefined: no request can be read from it. */
+  /** Undefined if the frame does not decode as a request. */
   readonly read: Read | undefined;
 }
 
@@ -71,7 +71,7 @@ class RequestRound implements FuzzRound {
   private readonly node: FuzzNode;
   private readonly batches: BatchMaker;
   private apis!: Map<number, ServedApi>;
-  /** Frames for what this listener serves. */
+  /** Recorded frames for the APIs that this listener serves. */
   private recorded!: readonly Uint8Array[];
   private client: FakeClient | undefined;
   private held!: object[];
@@ -132,7 +132,7 @@ class RequestRound implements FuzzRound {
 
   private madeFrame(random: SeededRandom): Uint8Array {
     const api = pick(random, [...this.apis.values()]);
-    // Of Produce the oldest versions are named and not served.
+    // The oldest Produce versions are advertised but not supported.
     const lowest = Math.max(api.minVersion, api.row.schemaMinVersion);
     const version = lowest + random.below(api.maxVersion - lowest + 1);
     const wildness = pick<Wildness>(random, [0, 0, 5, 5, 40]);
@@ -154,7 +154,7 @@ class RequestRound implements FuzzRound {
     return frame;
   }
 
-  /** What the frame says, as the dispatcher must understand it. */
+  /** Decodes the frame as the dispatcher should. */
   private sent(frame: Uint8Array, origin: Origin): Sent {
     if (frame.length < 8) return { frame, api: undefined, version: -1, correlationId: -1, read: undefined };
     const reader = new Reader(frame);
@@ -175,11 +175,11 @@ class RequestRound implements FuzzRound {
     this.client.respondsTo();
   }
 
-  /** False: it was given up, for the client was not read from. */
+  /** Returns false if delivery was abandoned because the node stopped reading from the client. */
   private async deliver(client: FakeClient, bytes: Uint8Array, random: SeededRandom): Promise<boolean> {
     const pieceBytes = random.oneIn(3) ? 1 + random.below(64) : bytes.length;
     for (let at = 0; at < bytes.length && !client.isDestroyed; ) {
-      // What is in flight may be fetches that wait one after the other.
+      // The in-flight requests may be delayed fetches that wait one after another.
       for (let rounds = maxConcurrent; rounds > 0 && client.isPaused && !client.isDestroyed; rounds--) {
         await this.waitOut(() => !client.isPaused || client.isDestroyed);
       }
@@ -192,7 +192,7 @@ class RequestRound implements FuzzRound {
     return true;
   }
 
-  /** Sends, and looks at what comes back: responses in order, or the end of the connection. */
+  /** Sends the frames, and expects either their responses in order or a closed connection. */
   private async exchange(sent: readonly Sent[], bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const waiting = sent.filter((one) => !isSilent(one));
@@ -212,7 +212,7 @@ class RequestRound implements FuzzRound {
     }
     for (const [index, response] of responses.entries()) this.checkResponse(waiting[index]!, response);
     const refused = waiting[responses.length];
-    // A produce of an earlier case, to which there is no response, may have failed meanwhile.
+    // An acks=0 produce from an earlier case may have failed in the meantime.
     const isSilentFailure = this.node.closedFor === 'a produce with acks=0 failed';
     if (refused?.read?.canBeWritten === true && !mayBeRefused(sent) && !isSilentFailure && !isGivenUp) {
       throw new FuzzFailure(
@@ -221,7 +221,7 @@ class RequestRound implements FuzzRound {
     }
   }
 
-  /** A fetch waits as long as it says. */
+  /** Advances the clock so that delayed fetches expire. */
   private async waitOut(isDone: () => boolean): Promise<void> {
     this.node.advance(longestWaitMs);
     await this.node.settle(isDone, 30);
@@ -243,7 +243,7 @@ class RequestRound implements FuzzRound {
       this.meet(read.message as JoinGroupRequest, said as JoinGroupResponse);
   }
 
-  /** Later requests are in the name of members that there are. */
+  /** Remembers a member that has joined, so that later requests can use its ID. */
   private meet(
     { groupId, groupInstanceId: instanceId }: JoinGroupRequest,
     { memberId, generationId }: JoinGroupResponse,
@@ -253,7 +253,7 @@ class RequestRound implements FuzzRound {
     known.members = withMember(known.members, { groupId, memberId, instanceId, generationId });
   }
 
-  /** The size is not the frame's: too much, too little, below zero. What follows is anybody's guess. */
+  /** Sends a size prefix that is too large, too small or negative. The rest of the stream is then unpredictable. */
   private async lieAboutSize(random: SeededRandom): Promise<CaseOutcome> {
     const frame = this.madeFrame(random);
     const sizes = [-1, -(2 ** 31), 2 ** 31 - 1, 0, frame.length + 1 + random.below(5000), random.below(frame.length)];
@@ -263,7 +263,7 @@ class RequestRound implements FuzzRound {
     return { decoded: false };
   }
 
-  /** The connection goes in the middle of a frame, or right after it, with its responses in progress. */
+  /** Disconnects in the middle of a frame, or right after it while responses are still pending. */
   private async cutShort(bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const end = random.oneIn(2) ? bytes.length : random.below(bytes.length);
@@ -277,7 +277,7 @@ class RequestRound implements FuzzRound {
     await this.node.settle(() => false, 2);
   }
 
-  /** Another client is served, and nothing is left behind. */
+  /** Checks that a new client is served and that nothing has leaked. */
   private async check(): Promise<void> {
     if (this.client !== undefined && !this.client.isDestroyed) this.client.close();
     this.client = undefined;
@@ -288,7 +288,7 @@ class RequestRound implements FuzzRound {
     assert.deepEqual(await this.holds(), this.held);
   }
 
-  /** What time alone brings about, as retention, acts on whatever the requests have left. */
+  /** Lets periodic tasks such as retention run on whatever state the requests have left. */
   private async passTime(): Promise<void> {
     const { group } = this.node;
     this.node.advance(betweenChecksMs);
@@ -330,7 +330,7 @@ function sizeOf(bytes: number): string {
   return bytes.toString(16).padStart(8, '0');
 }
 
-/** -1 where the rest of the header makes no sense. */
+/** Returns -1 if the rest of the header is malformed. */
 function bodyStartOf(frame: Uint8Array, api: ServedApi, version: number): number {
   const reader = new Reader(frame, 8);
   try {
@@ -347,14 +347,12 @@ function isSilent({ api, read }: Sent): boolean {
   return api?.row.key === apiKey.Produce && (read?.message as { acks?: number } | undefined)?.acks === 0;
 }
 
-/**
- * An error under acks=0 closes the connection, as does anything that makes no sense, together with what came after it.
- */
+/** A malformed request or an error with acks=0 closes the connection, which also drops the requests after it. */
 function mayBeRefused(sent: readonly Sent[]): boolean {
   return sent.some((one) => one.read?.canBeWritten !== true || isSilent(one));
 }
 
-/** As long as it says, or as the other members of its group may take: its client disconnects before the response. */
+/** Whether the request may block for its own timeout or on other group members. Its client then disconnects early. */
 function mayWaitLong({ api, read }: Sent): boolean {
   const key = api?.row.key;
   if (key === apiKey.JoinGroup || key === apiKey.SyncGroup) return true;

@@ -1,4 +1,4 @@
-/** Messages of SASL, which come from clients that have not authenticated, and login modules as users write them. */
+/** Fuzzes SASL messages, which come from unauthenticated clients, and user-written login module configs. */
 import { digests } from '#engine/io/digests.ts';
 import { utf8 } from '#engine/protocol/utf8-bytes.ts';
 import type { SaslServer, SaslStep } from '#engine/security/sasl/exchange.ts';
@@ -19,7 +19,7 @@ const salted = { salt: new Uint8Array(8), saltedPassword: new Uint8Array(32), it
 const credential = scramCredential(digests, scramMechanisms[0]!, salted);
 const session = { principal: { type: 'User', name: 'alice', fromToken: false } };
 const users = { find: () => ({ credential, session }), findToken: async () => undefined, decoy: () => credential };
-/** Salting takes long, so its result is computed only once. */
+/** Hashing the salted password is slow, so the result is computed only once. */
 const quick = { ...digests, stretch: async () => salted.saltedPassword };
 const words = [
   'n=',
@@ -68,8 +68,8 @@ const kinds: readonly Kind[] = [
 const jaas = 'a.PlainLoginModule required username="alice" password=\'x y\' user_b=c; // end\n';
 
 /**
- * The server's last step, and whether it could read the first message: SCRAM goes on with a damaged one, which it always
- * refuses.
+ * Returns the server's last step, and whether it could parse the first message. SCRAM continues after a corrupt first
+ * message, but always rejects the login in the end.
  */
 async function login(random: SeededRandom): Promise<{ readonly last: SaslStep; readonly wasRead: boolean }> {
   const { server: start, messages } = pick(random, kinds);

@@ -1,4 +1,6 @@
-/** Readers of single files: what they accept is written again as it was read, and all else is refused in their own way. */
+/**
+ * Fuzzes the parsers of small files. Accepted input must round-trip, and other input must fail with the expected error.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import {
   type CheckpointedOffset,
@@ -25,12 +27,12 @@ import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import { damage, damageText } from '../support/damage.ts';
 import { FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
-/** One kind of file. `read` returns undefined where the bytes are no such file. */
+/** One file format. `read` returns undefined if the bytes are invalid. */
 interface FileKind {
   readonly name: string;
   make(random: SeededRandom): Uint8Array;
   read(bytes: Uint8Array): unknown;
-  /** Absent: nothing writes such a file. */
+  /** Absent if Millrace never writes this format. */
   write?(value: never): Uint8Array;
 }
 
@@ -38,7 +40,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const numbers = ['0', '1', '-1', '2147483647', '2147483648', '9007199254740993', '1e9', '0x1', ' ', '\n', ''];
 const uuids = ['moKf96qFXlheT5A2kpuclQ', 'AAAAAAAAAAAAAAAAAAAAAA', '4L6g3nShT-eMCtK--X86sw'];
 
-/** Undefined for the error that the reader has for bytes that are not its own. */
+/** Returns undefined if the parser throws its expected error for invalid input. */
 function orUndefined<T>(kind: new (...args: never[]) => Error, read: () => T): T | undefined {
   try {
     return read();
@@ -106,7 +108,7 @@ const producerSnapshot: FileKind = {
       producers.setEpoch(producers.rowFor(id, 0), random.below(9));
     }
     const bytes = encodeProducerSnapshot(producers, checksum);
-    // Changed under a checksum that is right all the same.
+    // Corrupt the contents, but keep the checksum valid.
     if (random.oneIn(2) && bytes.length > 10) {
       bytes[10 + random.below(bytes.length - 10)] = random.below(256);
       writeInt32(bytes, 2, checksum.crc32c(bytes.subarray(6)));
@@ -209,7 +211,7 @@ function checkKind(kind: FileKind, bytes: Uint8Array): boolean {
   if (value === undefined) return false;
   if (kind.write === undefined) return true;
   const again = kind.read(kind.write(value as never));
-  // Writing may mark what it has written.
+  // Read the bytes again, because writing may mutate the value.
   const first = kind.read(bytes);
   if (!isDeepStrictEqual(again, first))
     throw new FuzzFailure(`read ${JSON.stringify(first)}, then ${JSON.stringify(again)}`);

@@ -6,7 +6,7 @@ interface Correction {
   readonly steps: readonly string[];
   /** What those releases got wrong. */
   readonly wrong: string;
-  /** Replaces their recording. Without it, the recording of another release must apply to the step. */
+  /** Replaces those releases' recorded outcome. If absent, another release's recording must cover the step. */
   readonly now?: Outcome;
 }
 

@@ -7,9 +7,9 @@ import type { Outcome } from './outcome.ts';
 export const releases = ['f2bcebd7', '05d2930f'];
 
 export interface Step {
-  /** The line, numbered from its second occurrence on. */
+  /** The line's text, with a number added to repeated lines. */
   readonly name: string;
-  /** The index of the first release that can run it. */
+  /** The index of the first release that can run this step. */
   readonly since: number;
   readonly isRepeatable: boolean;
   readonly caller: string;

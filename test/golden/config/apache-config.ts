@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { runTool } from '../../support/apache/apache-kafka.ts';
 
-/** What the node's file says besides the plain single node's keys: chains of synonyms, a secret, an unknown key. */
+/** Properties added to the basic single-node configuration: synonym chains, a secret and an unknown key. */
 export const liveProperties: Readonly<Record<string, string>> = {
   'log.retention.minutes': '60',
   'log.roll.hours': '10',
@@ -33,7 +33,7 @@ export function readGolden(file: string): unknown[] {
     .map((line) => JSON.parse(line));
 }
 
-/** Its responses, a line of JSON each; other lines are what Apache Kafka says on the side. */
+/** Returns the oracle's responses as JSON lines, without Apache Kafka's other output. */
 export async function askOracle(commands: string, bootstrap?: string): Promise<string> {
   const args = bootstrap === undefined ? [] : [bootstrap];
   const done = await runTool(join(here, 'ConfigOracle.java'), args, { input: commands });

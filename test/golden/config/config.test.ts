@@ -6,12 +6,12 @@ import { askLive, askOffline, goldenFiles, nodeSpecificKeys } from './apache-con
 
 const lines = (text: string) => text.split('\n').filter((line) => line !== '');
 
-test('the golden file of definitions and start-up checks is what Apache Kafka says', async (t) => {
+test('the golden file of config definitions and startup checks matches Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   assert.deepEqual(lines(await askOffline()), lines(readFileSync(goldenFiles.offline, 'utf8')));
 });
 
-test('the golden file of DescribeConfigs and AlterConfigs is what a node of Apache Kafka says', async (t) => {
+test('the golden file of DescribeConfigs and AlterConfigs matches a running Apache Kafka node', async (t) => {
   if (!requireApacheKafka(t)) return;
   const same = (text: string) =>
     lines(text).filter((line) => !nodeSpecificKeys.some((key) => line.includes(`"name":"${key}"`)));

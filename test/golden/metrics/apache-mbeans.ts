@@ -10,7 +10,7 @@ import { freePorts } from '../../support/nodes/free-port.ts';
 const here = import.meta.dirname;
 export const mbeansFile = join(here, 'apache-mbeans.txt');
 
-/** Of each a line `domain type name keys attribute`; `-` where there is none. */
+/** Returns one `domain type name keys attribute` line per MBean, with `-` for missing parts. */
 export async function askForMBeans(): Promise<string> {
   const [jmxPort] = await freePorts(1);
   const jmx = '-Dcom.sun.management.jmxremote';
@@ -26,10 +26,10 @@ export async function askForMBeans(): Promise<string> {
   const node = await startApacheKafka({ jvmFlags });
   const cleanUps: (() => void)[] = [];
   try {
-    // Some are made by traffic only.
+    // Some MBeans are only registered once there is traffic.
     const client = await NodeClient.connect(node.port, { after: (run) => void cleanUps.push(run) });
     await client.createTopic('t', 1);
-    // The topic is there a moment after it was made.
+    // The topic takes a moment to become available.
     while ((await client.produce('t', 0)).errorCode !== 0) await sleep(20);
     await client.fetchError('t', 0, 0);
     const { code, stdout, stderr } = await runTool(join(here, 'MBeanOracle.java'), [String(jmxPort)]);
@@ -45,7 +45,7 @@ export async function askForMBeans(): Promise<string> {
   }
 }
 
-/** The metrics that the rules of the JMX exporter's example for KRaft make of the golden file, with all their labels. */
+/** Applies the JMX exporter's example KRaft rules to the golden file, and returns the metrics with their labels. */
 export function exportedMetrics(): Map<string, Set<string>> {
   const metrics = new Map<string, Set<string>>();
   for (const line of readFileSync(mbeansFile, 'utf8').trim().split('\n')) {
@@ -61,7 +61,7 @@ export function exportedMetrics(): Map<string, Set<string>> {
 }
 
 function exportedName(start: string, name: string, attribute: string): string | undefined {
-  // Of Kafka's newer kind the attributes are the metrics.
+  // In Kafka's newer MBeans, each attribute is a metric.
   if (name === '-') return attribute === 'current-state' ? `${start}_current_state_info` : `${start}_${attribute}`;
   if (name.endsWith('PerSec')) return attribute === 'Count' ? `${start}_${name.slice(0, -6)}_total` : undefined;
   if (name.endsWith('Percent')) return `${start}_${name.slice(0, -7)}_percent`;

@@ -1,4 +1,4 @@
-/** Producers outlive a lost cluster, with ids that it gave out after its last backup or while it was mirrored. */
+/** Producers outlive a lost cluster, keeping IDs that it allocated after its last backup or while it was mirrored. */
 import { randomUUID } from 'node:crypto';
 import type { Client } from '../client/client.ts';
 import { KafkaError, throwIfError } from '../client/errors.ts';
@@ -7,14 +7,14 @@ import { zeroUuid } from '../engine/base/brands.ts';
 import { restoreKey } from '../engine/base/restore.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 
-/** More ids than a cluster gives out between two backups. */
+/** More IDs than a cluster allocates between two backups. */
 const producerIdStep = 1_000_000_000n;
-/** More ids than a cluster gives out in a millisecond. Ids stay below 2^53 until the year 2255. */
+/** More IDs than a cluster allocates in a millisecond. IDs stay below 2^53 until the year 2255. */
 const producerIdsPerMs = 1000n;
 
 /**
- * The lowest id that the restored cluster may give out. It grows with the time, so that a second restore of the same
- * backup also skips the ids of the cluster that the first one made.
+ * The lowest ID that the restored cluster may allocate. It grows with time, so that a second restore of a backup also
+ * skips the IDs allocated after the first.
  */
 export function firstProducerId(highestInBackup: bigint, nowMs: number): bigint {
   const [byBackup, byTime] = [highestInBackup + producerIdStep, BigInt(nowMs) * producerIdsPerMs];

@@ -31,7 +31,7 @@ export class Promotion {
     this.ends = new EndOffsets(context);
   }
 
-  /** Joins the check that is running. A result that nobody waits for is dropped, because it would be out of date. */
+  /** Joins a running check. Unawaited results are not cached, because they would be stale. */
   async prepare(request: PromotionRequest): Promise<PromotionCheck> {
     this.running ??= { request, check: this.check(request).finally(() => (this.running = null)) };
     const { request: other, check } = this.running;

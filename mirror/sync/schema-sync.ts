@@ -63,7 +63,8 @@ export class SchemaSync {
 
   private async write(content: RegistryContent): Promise<void> {
     await this.log.ready();
-    // Each batch is planned when this writer's turn has come, so it knows all schemas that gateways have registered.
+    // Each batch is planned after this task has become the writer, so it sees all schemas that gateways have
+    // registered.
     for (let isDone = planSchemas(this.state, content).records.length === 0; !isDone; ) {
       isDone = await this.log.write(() => {
         const { records } = planSchemas(this.state, content);

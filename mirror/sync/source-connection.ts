@@ -26,8 +26,8 @@ const saslKeys = [
 ];
 
 /**
- * The author of the properties also chooses the source, so nothing of the broker's own is sent there: config providers
- * are not resolved, and neither its JAAS file nor a token file is read. Throws ConfigError, which quotes no secret.
+ * Whoever sets the properties also chooses the source, so the broker's own secrets must never be sent there: config
+ * providers, its JAAS file and token files are not used. Throws ConfigError, which quotes no secret.
  */
 export function sourceSettings(bootstrapServers: string, properties: ClientProperties): ConnectSettings {
   const tokenUrl = properties[tokenUrlKey];

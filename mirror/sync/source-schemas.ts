@@ -8,7 +8,7 @@ import type { Findings } from './findings.ts';
 import type { RegistryClient } from './registry-client.ts';
 
 const requestsAtOnce = 8;
-/** The characters of all schemas, which are kept in memory. */
+/** The limit on the total length of all schemas, which are kept in memory. */
 const maxTotalLength = 256 * 1024 * 1024;
 
 const versionNumbers = shape.listOf(shape.whole(1));
@@ -50,7 +50,7 @@ export class SourceSchemas {
 
   private async readSubject(registry: RegistryClient, subject: string, findings: Findings): Promise<SchemaVersion[]> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`;
-    // In this order, a version that is registered in between is not taken for a deleted one.
+    // In this order, a concurrently registered version is not mistaken for a deleted one.
     const all = (await registry.get(`${path}?deleted=true`, versionNumbers)) ?? [];
     const active = new Set(await registry.get(path, versionNumbers));
     const read = async (version: number): Promise<SchemaVersion | undefined> => {
@@ -65,8 +65,8 @@ export class SourceSchemas {
     };
     const known = this.known.get(subject);
     const versions = new Map<number, SchemaVersion>();
-    // A subject that is deleted permanently gives out its version numbers again, so known versions are read from the
-    // latest one down, until one has the same ID as before.
+    // A hard-deleted subject reuses its version numbers, so reread known versions from the latest down until one has an
+    // unchanged ID.
     let isUnchanged = false;
     for (const number of all.toSorted((a, b) => b - a)) {
       const before = known?.get(number);
@@ -82,7 +82,10 @@ export class SourceSchemas {
   }
 }
 
-/** The REST API has the fields of the stored records, so their decoder checks them. Returns what is wrong, if anything. */
+/**
+ * The REST API uses the same fields as the stored records, so their decoder validates them. Returns a message on
+ * failure.
+ */
 function decoded(key: object, value: object): ReturnType<typeof decodeRecord> | string {
   try {
     return decodeRecord(JSON.stringify(key), JSON.stringify(value));

@@ -13,7 +13,7 @@ import { FatalSyncError, type SyncContext } from './sync-context.ts';
 export async function listSource(context: SyncContext, names: readonly string[] | null): Promise<ListedCluster> {
   const { sourceClusterId, bootstrapServers } = context.definition;
   const cluster = await context.fromSource((source) => listTopics(source, names));
-  // Such a broker says that no topic exists.
+  // A broker without metadata reports that no topics exist.
   if (cluster.brokerIds.length === 0) throw new Error('a broker of the source has not loaded its metadata yet');
   if ((cluster.clusterId ?? '') === sourceClusterId) return cluster;
   throw new FatalSyncError(
@@ -50,8 +50,8 @@ export function isOriginal(topic: MirroredTopic, source: ListedTopic | undefined
 }
 
 /**
- * The names of those topics whose original still exists. Called after something was read from the source, it shows
- * that this did not belong to a new topic of the same name. Without IDs, such a topic shows by its lower end offsets.
+ * The topics whose original still exists. Call it after reading from the source, to prove that the data did not come
+ * from a recreated topic. Without topic IDs, recreation is detected by lower end offsets.
  */
 export async function withOriginals(
   context: SyncContext,

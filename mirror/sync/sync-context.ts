@@ -1,4 +1,4 @@
-/** What the coordinator's tasks share. */
+/** State shared by the coordinator's tasks. */
 
 import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
@@ -22,7 +22,7 @@ export interface SyncOptions {
   readonly defaultReplicationFactor: number;
 }
 
-/** A task cannot succeed until an operator has done something. */
+/** A failure that needs operator intervention. */
 export class FatalSyncError extends Error {
   override readonly name = 'FatalSyncError';
 }

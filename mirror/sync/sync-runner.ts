@@ -7,7 +7,7 @@ import { Findings } from './findings.ts';
 import type { PromotionScope } from './promotion-scope.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';
 
-/** `check`: a promotion asks what blocks it. `final`: nothing does, and this is the last run before it. */
+/** A `check` run finds a promotion's blockers. The `final` run precedes the promotion once there are none. */
 export type RunKind = 'periodic' | 'check' | 'final';
 
 /** A periodic run has no scope. */
@@ -43,7 +43,7 @@ export class SyncRunner {
     this.last = { task, succeededAtMs: null, count: 0, error: null, skipped: [] };
   }
 
-  /** What an earlier coordinator has found applies until a run succeeds here. */
+  /** Reports an earlier coordinator's last result until a run succeeds here. */
   get report(): SyncReport {
     const stored = this.last.succeededAtMs === null ? this.successes.get(this.last.task) : undefined;
     if (stored === undefined) return this.last;

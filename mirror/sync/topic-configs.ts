@@ -37,7 +37,10 @@ const retentionKeys = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'del
 const timestampLimits = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'];
 const oldTimestampLimit = 'message.timestamp.difference.max.ms';
 
-/** Defaults that are copied if they are not ours. Kafka also reports a `segment.ms` from `log.roll.hours` as a default. */
+/**
+ * Whether a source default differs from ours and must be copied. Kafka also reports a `segment.ms` derived from
+ * `log.roll.hours` as a default.
+ */
 function isOtherDefault(key: string, value: string): boolean {
   return ['segment.ms', ...timestampLimits].includes(key) && value !== String(topicKeys.get(key)!.defaultValue);
 }
@@ -80,7 +83,7 @@ function whyUnsupported(name: string, value: string): string | null {
   }
 }
 
-/** What makes a topic's own configs equal to the copied ones. Configs that are not copied stay as they are. */
+/** The changes that make a topic's overrides match the copied configs. Other configs are unchanged. */
 export function configChanges(
   definition: ConfigExclusions,
   current: ReadonlyMap<string, string>,

@@ -10,7 +10,7 @@ export interface TopicWithConfigs extends ListedTopic {
 
 export interface PlanningMirror extends Pick<MirrorDefinition, 'isReverse' | 'stoppedTopics' | 'resumedTopics'> {
   readonly name: string;
-  /** The names of the source's mirrors that copy from this cluster; null if the source does not tell. */
+  /** The source's mirrors that copy from this cluster; null if the source does not report them. */
   readonly opposingMirrors: ReadonlySet<string> | null;
 }
 

@@ -39,7 +39,7 @@ export async function syncTopics(
 ): Promise<void> {
   const own = context.ownTopics();
   const { topics, brokerIds } = await listSource(context, null);
-  // A list of all topics has neither deleted topics nor forbidden ones. A request that names them tells them apart.
+  // Listings omit both deleted and unauthorized topics. Requesting them by name distinguishes the two.
   const unlisted = [...own.keys()].filter((name) => !topics.has(name));
   const named = unlisted.length === 0 ? topics : (await listSource(context, unlisted)).topics;
   const followed = [...own.values()].flatMap((topic) => {

@@ -11,7 +11,9 @@ import type { Findings } from './findings.ts';
 import { topicSelection } from './selection.ts';
 import type { SyncContext } from './sync-context.ts';
 
-/** Tells a deleted topic from one that a restarting source does not list yet. Neither can be shown to be complete. */
+/**
+ * Distinguishes a deleted topic from one that a restarting source does not list yet. Neither can be proven complete.
+ */
 export class AbsentTopics {
   private readonly graceMs: number;
   private sinceMs = new Map<string, number>();
@@ -57,7 +59,7 @@ export function reportUnselected(
     findings.skip(`Only a pattern that begins with __ selects these topics: ${namesText(internal)}.`);
 }
 
-/** The source omits forbidden topics from its list, so those that the mirror knows by name are requested by it. */
+/** The source omits unauthorized topics from listings, so request the known ones by name. */
 export async function checkHidden(context: SyncContext, known: readonly string[], findings: Findings): Promise<void> {
   const { definition } = context;
   const knownNames = new Set(known);

@@ -46,7 +46,7 @@ import {
 export const folders = {
   backups: 'backups/',
   parts: 'parts/',
-  // Not plain `segments/`: tiered storage may have that prefix, and prune would take its segments for unused ones.
+  // Not plain `segments/`, which tiered storage may use: prune would delete its segments as unreferenced.
   segments: 'segments/saved/',
   pins: 'pins/',
   locks: 'locks/',
@@ -54,7 +54,7 @@ export const folders = {
   checkpoints: 'locks/checkpoint-',
 } as const;
 
-/** A part ends with the partition that takes it beyond so many segments and partitions. */
+/** A part ends with the partition that exceeds this many segment and partition entries. */
 const entriesPerPart = 10_000;
 
 /** Methods throw StoreError, and DamagedBackup for an object that is missing or damaged. */
@@ -160,7 +160,7 @@ export class BackupDestination {
     return this.writePart(access, accessShape, []);
   }
 
-  /** What its reader would refuse is not written. */
+  /** Validates the part first, so that nothing unreadable is written. */
   private async writePart<T>(value: T, shape: Shape<T>, known: readonly PartName[]): Promise<PartName> {
     const { name, bytes } = encodePart(shape(value));
     if (!known.includes(name)) await this.objects.put(folders.parts + name, bytes());

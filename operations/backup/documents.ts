@@ -1,6 +1,6 @@
 /**
- * The bytes of a backup's own objects. A manifest or pin is a line `millrace-backup VERSION SHA-256` and then JSON. A
- * part is JSON in gzip, and its name is the SHA-256 of the JSON.
+ * Encodes a backup's metadata objects. A manifest or pin is the line `millrace-backup VERSION SHA-256` followed by
+ * JSON. A part is gzipped JSON, named by the SHA-256 of the JSON.
  */
 import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -9,10 +9,10 @@ import { keyIdIn } from '../../engine/buckets/encrypted-store.ts';
 import { CommandError } from '../command-error.ts';
 
 const formatVersion = 1;
-/** Of the JSON of one object. */
+/** The limit on one object's JSON. */
 export const maxDocumentBytes = 256 * 1024 * 1024;
 
-/** An object of a backup is missing, or is not what was written. */
+/** A backup object is missing or corrupt. */
 export class DamagedBackup extends CommandError {}
 
 /** An object cannot be read without its key. */

@@ -11,5 +11,5 @@ export async function inParallel<T>(items: Iterable<T>, max: number, work: (item
   if (failures.length > 0) throw failures[0];
 }
 
-/** Small requests that are in flight together. */
+/** The concurrency of small requests. */
 export const requestsAtOnce = 16;

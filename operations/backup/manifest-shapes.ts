@@ -1,4 +1,4 @@
-/** What the objects of a backup may hold. Names that become parts of keys have strict forms. */
+/** Validates a backup's objects. Names used in object keys have strict formats. */
 import type { EntityLimits } from '../../client/quotas.ts';
 import {
   fields,
@@ -22,7 +22,7 @@ export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;
 
 const maxInt32 = 0x7fff_ffff;
 const count = whole(0);
-/** The last time that a Date can show. */
+/** Limited to the range of a Date. */
 const timeMs = whole(0, 8.64e15);
 const epoch = whole(-1, maxInt32);
 const partition = whole(0, maxInt32);

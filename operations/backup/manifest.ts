@@ -1,6 +1,6 @@
 /**
- * What a backup says. The manifest is small: the segments of each topic, the groups and the ACLs are parts of their
- * own, named by their SHA-256, so that backups share the parts that did not change.
+ * The backup format. The manifest is small, because each topic's segments, the groups and the ACLs are separate parts.
+ * Parts are named by their SHA-256, so backups share the unchanged ones.
  */
 import type { EntityLimits } from '../../client/quotas.ts';
 import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
@@ -13,21 +13,23 @@ export interface Manifest {
   /** When the ends of the partitions were read. The backup shows the cluster at this time. */
   readonly takenAtMs: number;
   readonly finishedAtMs: number;
-  /** What `--topics` said; null for a backup of the whole cluster. */
+  /** The value of `--topics`; null for a whole-cluster backup. */
   readonly selection: readonly string[] | null;
-  /** No batch of the backup, and no transactional id of the cluster, has a higher one. Decimal; `-1` if there is none. */
+  /** An upper bound for the producer IDs of all batches and transactional IDs. Decimal; `-1` if there is none. */
   readonly highestProducerId: string;
-  /** By name. Kafka's internal topics are not among them; `_schemas` is. */
+  /** Sorted by name. Excludes Kafka's internal topics, but includes `_schemas`. */
   readonly topics: readonly TopicEntry[];
-  /** The ids of Kafka's internal topics, which tell a rebuilt cluster from the lost one. Older backups lack them. */
+  /**
+   * The IDs of Kafka's internal topics, which distinguish a rebuilt cluster from the lost one. Absent in older backups.
+   */
   readonly internalTopicIds?: readonly string[];
   /** Names a GroupsPart. */
   readonly groups: PartName;
   /** Names an AccessPart. */
   readonly access: PartName;
-  /** Bytes of records that this backup added to the place. */
+  /** The record bytes that this backup added to the destination. */
   readonly addedBytes: number;
-  /** What the backup lacks, in sentences. */
+  /** Descriptions of what the backup lacks. */
   readonly warnings: readonly string[];
 }
 
@@ -39,7 +41,7 @@ export interface TopicEntry {
   readonly id: string;
   readonly partitionCount: number;
   readonly replicationFactor: number;
-  /** Only what is set on the topic. */
+  /** Only the topic's overrides. */
   readonly configs: Readonly<Record<string, string>>;
   readonly sizeBytes: number;
   readonly segmentCount: number;
@@ -77,7 +79,7 @@ export interface OpenTransaction {
   readonly firstOffset: number;
 }
 
-/** Batches as the leader stored them, with their indexes and the producers at their end. */
+/** Batches as the leader stored them, with their indexes and the final producer state. */
 export interface SegmentEntry {
   readonly segmentId: string;
   /** The first batch may begin later, where compaction left a gap. */
@@ -88,9 +90,9 @@ export interface SegmentEntry {
   readonly maxTimestampMs: number;
   /** The first one begins at `startOffset`. */
   readonly leaderEpochs: readonly SegmentEpoch[];
-  /** It has a transaction index. */
+  /** Whether the segment has a transaction index. */
   readonly hasAborts: boolean;
-  /** It has batches of delayed records, which consumers must not get as they are. */
+  /** Whether the segment has delayed batches, which must not be served to consumers as stored. */
   readonly hasDelayMarks: boolean;
   /** Compaction had removed records from it. Absent if that is not known: in older backups and copies from the tier. */
   readonly hasGaps?: boolean;
@@ -100,7 +102,7 @@ export interface SegmentEntry {
 
 export interface GroupsPart {
   readonly groups: readonly GroupEntry[];
-  /** `history` begins here: the time of the backup before, or 0. */
+  /** The start of `history`: the previous backup's time, or 0. */
   readonly historyFromMs: number;
   /** `history` has the last commit of each span of this length; 0 if it has every commit. */
   readonly historyStepMs: number;
@@ -108,13 +110,13 @@ export interface GroupsPart {
   readonly incompleteUntilMs?: number;
   /** The offsets that were deleted since `historyFromMs`. Older backups lack this list, and every `transaction`. */
   readonly deleted?: readonly OffsetTombstone[];
-  /** Where the next backup goes on reading `__consumer_offsets`. */
+  /** Where the next backup resumes reading `__consumer_offsets`. */
   readonly resume: { readonly topicId: string; readonly partitions: readonly LogPosition[] } | null;
 }
 
 export interface LogPosition {
   readonly offset: number;
-  /** Of the batch before `offset`; -1 if that is not known. */
+  /** The leader epoch of the batch before `offset`; -1 if unknown. */
   readonly epoch: number;
 }
 
@@ -122,7 +124,7 @@ export interface GroupEntry {
   readonly name: string;
   /** Null: the group has only a configuration. */
   readonly type: 'classic' | 'consumer' | 'streams' | 'share' | null;
-  /** Only what is set on the group. */
+  /** Only the group's overrides. */
   readonly configs: Readonly<Record<string, string>>;
   /** Only for topics of the backup. For a share group these are the start offsets. */
   readonly offsets: readonly GroupOffset[];
@@ -161,9 +163,9 @@ export interface GroupOffset extends Commit {
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** Of its record in `__consumer_offsets`; -1 for a share group. */
+  /** The commit record's offset in `__consumer_offsets`; -1 for a share group. */
   readonly logOffset: number;
-  /** The offsets before this one, oldest first, from the one that the backup before had. See `offsetAt`. */
+  /** The earlier commits, oldest first, starting with the previous backup's. See `offsetAt`. */
   readonly history: readonly Commit[];
 }
 
@@ -184,12 +186,12 @@ export interface UserCredential {
   readonly serverKey: string;
 }
 
-/** Says that a restored cluster reads the segments of a backup. Prune keeps that backup. */
+/** Records that a restored cluster reads a backup's segments, so that prune keeps the backup. */
 export interface Pin {
   readonly backupId: string;
-  /** The cluster that reads. */
+  /** The restored cluster. */
   readonly clusterId: string;
-  /** The topics by the names that they have there. */
+  /** The topic names in the restored cluster. */
   readonly topics: readonly string[];
   readonly createdAtMs: number;
 }
@@ -199,7 +201,7 @@ export interface Checkpoint {
   readonly writtenAtMs: number;
   /** Decimal. */
   readonly highestProducerId: string;
-  /** Only those that got new segments. */
+  /** Only the partitions with new segments. */
   readonly partitions: readonly CheckpointedPartition[];
 }
 
@@ -211,7 +213,7 @@ export interface CheckpointedPartition {
   readonly entry: PartitionEntry;
 }
 
-/** Where the group was at a time. Null: the backup knows no commit that is so old. */
+/** The group's offset at a given time, or null if the backup has no commit that old. */
 export function offsetAt(entry: GroupOffset, timeMs: number): number | null {
   if (entry.timeMs <= timeMs) return entry.offset;
   return entry.history.findLast((each) => each.timeMs <= timeMs)?.offset ?? null;

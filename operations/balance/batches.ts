@@ -1,7 +1,7 @@
-/** Divides a plan into the groups of moves that run at the same time, and tells how long they take. */
+/** Divides a plan into batches of concurrent moves, and estimates their duration. */
 import { copiedBytes, gainers, type PlannedReassignment, sumOf } from './model.ts';
 
-/** An interrupted batch is cancelled, so this is about the most work that is lost, or else one partition. */
+/** An interrupted batch is cancelled, so this roughly bounds the lost work, unless one partition takes longer. */
 const batchSeconds = 60;
 /** The list of a topic's throttled replicas may have 32,767 characters. */
 const maxMoves = 200;
@@ -9,7 +9,7 @@ const maxMoves = 200;
 export interface ReassignmentBatch {
   readonly moves: readonly PlannedReassignment[];
   readonly bytes: number;
-  /** The most that one broker sends or receives: the throttle holds for each broker, so this decides the time. */
+  /** The most bytes that any broker sends or receives. The throttle is per broker, so this determines the duration. */
   readonly busiestBytes: number;
 }
 
@@ -18,7 +18,7 @@ class Flows {
   private readonly bytes = new Map<string, number>();
   max = 0;
 
-  /** False, and nothing is added, if a broker that has work already would get more than `limit`. */
+  /** Returns false without adding the move if an already busy broker would exceed `limit`. */
   add(move: PlannedReassignment, limit: number, size: (move: PlannedReassignment) => number): boolean {
     const gaining = gainers(move);
     const parts = gaining.map((id): [string, number] => [`to ${id}`, size(move)]);
@@ -33,7 +33,7 @@ class Flows {
   }
 }
 
-/** The order stays, but a move may pass those that wait for other brokers. */
+/** Preserves the order, except that a move may overtake those waiting for other brokers. */
 export function batchesOf(moves: readonly PlannedReassignment[], bytesPerSecond: number): ReassignmentBatch[] {
   const batches: ReassignmentBatch[] = [];
   let waiting: PlannedReassignment[] = [];
@@ -61,8 +61,8 @@ function busiest(moves: readonly PlannedReassignment[], size: (move: PlannedReas
 }
 
 /**
- * Brokers count what producers go on writing to a throttled partition against the throttle, for every follower. The
- * rate has to be higher by that much, or the new replica of a busy partition never catches up.
+ * Live produce traffic to a throttled partition counts against the throttle for every follower. The rate must be raised
+ * by that much, or a busy partition's new replica never catches up.
  */
 export function liveBytesPerSecond(moves: readonly PlannedReassignment[]): number {
   return busiest(moves, (move) => {
@@ -71,7 +71,7 @@ export function liveBytesPerSecond(moves: readonly PlannedReassignment[]): numbe
   });
 }
 
-/** No run is quicker than its throttle allows. */
+/** The minimum duration that the throttle allows. */
 export function minMs(batches: readonly ReassignmentBatch[], bytesPerSecond: number): number {
   return (1000 * sumOf(batches, ({ busiestBytes }) => busiestBytes)) / bytesPerSecond;
 }

@@ -10,12 +10,12 @@ import { planBalance } from './planner.ts';
 import type { ReassignableCluster } from './reassignable-cluster.ts';
 import { ReassignmentExecutor } from './reassignment-executor.ts';
 
-/** The part of a partition's traffic that the newest measurement decides. */
+/** The weight of the newest sample in a partition's smoothed traffic. */
 const newestPart = 0.3;
-/** After a run that had to stop, the next look comes so many times later. */
+/** The factor by which the next check is delayed after an aborted run. */
 const pauseAfterStop = 4;
 
-/** Until the signal comes. It moves partitions only for an imbalance that two looks in a row have found. */
+/** Runs until aborted. Partitions move only for an imbalance seen in two consecutive checks. */
 export async function balanceContinuously(
   cluster: ReassignableCluster,
   settings: RunSettings,
@@ -32,7 +32,7 @@ export async function balanceContinuously(
     lastSaid = lines.join('\n');
   };
   const look = async (): Promise<void> => {
-    // Reassignments in progress may be those of a `node drain`. If they are of a killed run, they end by themselves.
+    // Ongoing reassignments may belong to a `node drain`. Those of a killed run complete by themselves.
     if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for ongoing reassignments.');
     await cluster.withLease(() => executor.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);
@@ -64,15 +64,15 @@ export async function balanceContinuously(
   }
 }
 
-/** Continuous balancing outlasts every failure of the cluster, but not a missing permission. */
+/** Continuous balancing survives any cluster failure, but not an authentication or authorization error. */
 function isRecoverable(error: unknown): error is Error {
   if (error instanceof KafkaError) return !/AUTH\w+_FAILED/.test(errorName(error.code) ?? '');
   return error instanceof CommandError || error instanceof NoResponse;
 }
 
 /**
- * Whether the cluster differs from what the last plan left. Where a few huge partitions allow no balance, each
- * measurement would otherwise suggest another layout that is as good as the present one.
+ * Whether the cluster has changed since the last plan. If a few huge partitions make balance impossible, each sample
+ * would otherwise suggest a different but equivalent layout.
  */
 function hasNews({ moves, brokers }: BalancePlan, last: BalancePlan, tolerance: number): boolean {
   const isForLoad = ({ kind }: { readonly kind: string }): boolean => kind === 'imbalance' || kind === 'exchange';

@@ -1,31 +1,31 @@
-/** How far a run is, and how long the rest will take. */
+/** Estimates a run's progress and remaining time. */
 
 import { sizeText } from '../size-text.ts';
 import { minMs, type ReassignmentBatch } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';
 
-/** A speed counts as known after so much replication. */
+/** The observation time needed to trust a measured speed. */
 const minObservedMs = 5000;
-/** What was observed this long ago counts a third as much as the present. */
+/** The decay time: an observation this old has about a third of the weight. */
 const memoryMs = 120_000;
 
 export class RunEstimate {
   private readonly batches: readonly ReassignmentBatch[];
   private at = 0;
-  /** Of the present batch, from 0 to 1. */
+  /** The progress of the current batch, from 0 to 1. */
   private donePart = 0;
   private lookedMs: number | null = null;
   private observedMs = 0;
   private observedBytes = 0;
-  /** The time of the quickest batch: what even an empty one takes. */
+  /** The duration of the fastest batch, which estimates the fixed overhead. */
   private overheadMs = Infinity;
 
   constructor(batches: readonly ReassignmentBatch[]) {
     this.batches = batches;
   }
 
-  /** Only the time between two looks at an unfinished batch tells the speed. */
+  /** The speed is measured only between two polls of an unfinished batch. */
   copying(lackingBytes: number, nowMs: number): void {
     const { bytes, busiestBytes } = this.batches[this.at];
     const part = bytes === 0 ? 0 : Math.max(0, 1 - lackingBytes / bytes);

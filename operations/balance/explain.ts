@@ -1,4 +1,4 @@
-/** Plans in words. */
+/** Formats plans for the operator. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import { countText } from '../count-text.ts';
 import { sizeText } from '../size-text.ts';

@@ -1,20 +1,20 @@
-/** Finds the steps that bring brokers to their shares. */
+/** Finds the moves that bring brokers to their target shares. */
 
 import { type BrokerLoadModel, firstOfLeader, isWorthReassigning, type PartitionLoad } from './load-model.ts';
 import { type Imbalance, measures } from './model.ts';
 
-/** Each round looks at every broker in every measure. Few are needed; the limit bounds the time of a plan. */
+/** Each round covers every broker and measure. Few are needed, and the limit bounds the planning time. */
 const maxRounds = 40;
 /** What a move costs besides its bytes, so that one move of a gigabyte wins over a thousand of a megabyte. */
 const overheadBytes = 1e6;
-/** After so many partitions in a row that do not help, a search skips one more each time. */
+/** The search stride grows by one after each run of this many unhelpful partitions. */
 const missesPerSkip = 32;
-/** A partition that may not go to the broker at all says less about those that follow. */
+/** A partition that cannot move to the broker at all counts as a partial miss, as it says less about later ones. */
 const misfitPart = 0.5;
-/** Exchanges are searched among so many partitions on each side, with so many brokers. */
+/** Swaps are searched among this many partitions per side, and this many partner brokers. */
 const exchangeSample = 48;
 const exchangePartners = 6;
-/** Partitions that differ by a smaller part do not change places: the next measurement may show them the other way round. */
+/** Partitions closer in load than this fraction are not swapped, because the next sample may reverse their order. */
 const minDifference = 0.2;
 
 /** A change of leader copies nothing, so it is tried first. */
@@ -46,7 +46,7 @@ export function imbalanceOf({ broker, load, aims, startLoad }: BrokerLoadModel, 
   };
 }
 
-/** How far the search in the partitions of one broker has come. */
+/** The search position in one broker's partitions. */
 interface Search {
   readonly from: BrokerLoadModel;
   readonly to: BrokerLoadModel;
@@ -81,7 +81,7 @@ class GoalOptimizer {
     }
   }
 
-  /** Passes partitions between the broker and the one furthest on the other side, until it is near its share. */
+  /** Moves partitions between the broker and the one at the opposite extreme, until it is near its share. */
   private reassignSingly(brokerLoad: BrokerLoadModel, side: number, means: Means, cause: Imbalance): void {
     const { measure } = this;
     const searches = new Map<BrokerLoadModel, Search>();
@@ -117,7 +117,7 @@ class GoalOptimizer {
     return null;
   }
 
-  /** Where each single step would upset another measure, a heavy partition changes places with a light one. */
+  /** Swaps a heavy partition with a light one, for when any single move would unbalance another measure. */
   private exchangeOnce(brokerLoad: BrokerLoadModel, side: number, means: Means, cause: Imbalance): boolean {
     const { measure } = this;
     if (brokerLoad.side(measure) !== side) return false;
@@ -136,7 +136,7 @@ class GoalOptimizer {
     return false;
   }
 
-  /** The way back may always be a change of leader, which costs nothing. */
+  /** The reverse move may always be a leader change, which is free. */
   private cheapestPair(
     from: BrokerLoadModel,
     to: BrokerLoadModel,
@@ -161,7 +161,7 @@ class GoalOptimizer {
     return best;
   }
 
-  /** The partitions that a broker had when it was first asked, by the load that they take away for each byte copied. */
+  /** A broker's partitions as of the first call, sorted by the load removed per byte copied. */
   private bestFirst(brokerLoad: BrokerLoadModel, means: Means): PartitionLoad[] {
     const known = this.sorted[means].get(brokerLoad);
     if (known !== undefined) return known;
@@ -189,7 +189,7 @@ function bytesToReassign(partitionLoad: PartitionLoad, to: BrokerLoadModel): num
   return partitionLoad.brokerLoads.includes(to) ? 0 : partitionLoad.of.sizeBytes + overheadBytes;
 }
 
-/** Pieces from all over the list: in each stretch of it, the first that is wanted among a few. */
+/** A stratified sample: the first wanted partition among a few in each section of the list. */
 function sample(
   partitionLoads: readonly PartitionLoad[],
   isWanted: (partitionLoad: PartitionLoad) => boolean,

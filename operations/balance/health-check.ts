@@ -1,9 +1,9 @@
-/** Tells from what any client can see whether clients are worse off than at the start of a run. */
+/** Uses client-visible state to detect whether the cluster has degraded since the run started. */
 import { countText } from '../count-text.ts';
 import { namesText } from './explain.ts';
 import type { ClusterProgress } from './reassignable-cluster.ts';
 
-/** Null if they are not. */
+/** Returns null if the cluster has not degraded. */
 export function healthProblemIn(
   now: ClusterProgress,
   start: ClusterProgress,
@@ -16,7 +16,7 @@ export function healthProblemIn(
   for (const [name, { leader, inSync, replicas }] of now.partitions) {
     const before = start.partitions.get(name);
     if (before === undefined) continue;
-    // A reassignment that was in progress at the start had more replicas than it leaves.
+    // A reassignment that was ongoing at the start had extra replicas then.
     const wanted = Math.min(before.inSync.length, replicas.length - (now.moving.get(name)?.adding.length ?? 0));
     if (leader < 0 && before.leader >= 0) offline.push(name);
     else if (inSync.length < wanted) weaker.push(name);

@@ -25,7 +25,7 @@ import {
 import { beginMeasuring } from './traffic.ts';
 
 const electionsPerRequest = 1000;
-/** The partition has changed since it was looked at; the next look shows how. */
+/** Errors that mean that the partition has changed, which the next poll will show. */
 const harmlessInElections: ReadonlySet<number> = new Set([
   errorCode.ELECTION_NOT_NEEDED,
   errorCode.PREFERRED_LEADER_NOT_AVAILABLE,
@@ -124,7 +124,7 @@ export class LiveCluster implements ReassignableCluster {
   }
 
   async glance(moves: readonly PlannedReassignment[]): Promise<ClusterProgress> {
-    // In this order, a move that has just ended is not taken for one that was cancelled.
+    // In this order, a move that just finished is not mistaken for a cancelled one.
     const moving = await listReassignments(this.client);
     const survey = await this.survey();
     const up = upIn(survey);
@@ -158,7 +158,7 @@ export class LiveCluster implements ReassignableCluster {
       try {
         if (own.length > 0) sizes.set(node, (await readDisks(this.client, node, own)).sizeBytes);
       } catch (error) {
-        // Only the progress is not known; `responseTimeMs` tells of a broker that does not respond.
+        // Only the progress is unknown. `responseTimeMs` reports an unresponsive broker.
         if (!isError(error)) throw error;
       }
     };
@@ -203,7 +203,7 @@ export class LiveCluster implements ReassignableCluster {
     return this.marked.set(moves, bytesPerSecond);
   }
 
-  /** Brokers on which a rate that an operator has set holds in place of a run's. */
+  /** The brokers on which an operator's throttle rate overrides the run's. */
   async ownThrottles(): Promise<number[]> {
     return this.marked.overruledOn(await this.client.admin.nodes());
   }
@@ -213,7 +213,7 @@ function upIn({ brokers }: ClusterSurvey): number[] {
   return brokers.filter(({ isUp }) => isUp).map(({ id }) => id);
 }
 
-/** A broker that was unregistered too early is still named by its partitions. */
+/** Includes brokers that were unregistered while partitions still reference them. */
 function brokersIn({ brokers, partitions }: ClusterSurvey, disks: ReadonlyMap<number, BrokerDisks>): BalancedBroker[] {
   const ids = new Set(brokers.map(({ id }) => id));
   for (const { replicas } of partitions.values()) for (const id of replicas) ids.add(id);

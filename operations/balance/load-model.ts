@@ -1,26 +1,26 @@
-/** The loads of the brokers while a plan is made, and what a step would do to them. */
+/** Models the brokers' loads during planning, and the effect of each move. */
 import { type BalancedBroker, measures, type ReassignmentCause, type WeighedPartition } from './model.ts';
 
-/** Indexes into `measures` from here on are loads of the leader alone. */
+/** The index of the first leader-only measure. */
 export const firstOfLeader = measures.indexOf('bytesOut');
-/** By measure: a smaller distance from the share is no reason to move. 0 for what is counted. */
+/** By measure, the smallest deviation that justifies a move. 0 for counts. */
 const negligible = [1e6, 1e5, 0, 1e5, 0];
 /**
- * A step must do this many times more good than harm. The way back would have the opposite ratio, so noise in the
- * measurements does not move a partition to and fro.
+ * A move's gain must be this multiple of its harm. The reverse move has the inverse ratio, so noise cannot make a
+ * partition oscillate.
  */
 const minGainPerHarm = 2;
-/** Less is an error of rounding. */
+/** Smaller gains are rounding errors. */
 const minGain = 1e-12;
 
 /** A partition, and where the plan has put it so far. */
 export class PartitionLoad {
   readonly of: WeighedPartition;
-  /** Its place among all partitions, which decides ties. */
+  /** The index among all partitions, used to break ties. */
   readonly index: number;
   /** By measure. */
   readonly weights: readonly number[];
-  /** The first one leads. */
+  /** The replicas' brokers, leader first. */
   readonly brokerLoads: BrokerLoadModel[];
   readonly causes: ReassignmentCause[] = [];
   /** Only a partition with all replicas in sync moves for the sake of balance. */
@@ -35,21 +35,21 @@ export class PartitionLoad {
     this.isWell = leader >= 0 && replicas.every((id) => inSync.includes(id));
   }
 
-  /** Its replicas in the rack of `holder`, without the one on `except`. */
+  /** The number of replicas in the rack of `brokerLoad`, excluding the one on `except`. */
   inRackOf(brokerLoad: BrokerLoadModel, except: BrokerLoadModel): number {
     let count = 0;
     for (const each of this.brokerLoads) if (each !== except && each.broker.rack === brokerLoad.broker.rack) count++;
     return count;
   }
 
-  /** Whether `to` can take the part of `from`: as leader if it has a replica, otherwise by getting one. */
+  /** Whether `to` can take over from `from`, by a leader change if it has a replica and otherwise by a replica move. */
   mayReassign(from: BrokerLoadModel, to: BrokerLoadModel): boolean {
     if (this.brokerLoads.includes(to)) return this.brokerLoads[0] === from;
     if (!this.brokerLoads.includes(from) || !to.hasRoomFor(this)) return false;
     return this.inRackOf(to, from) <= this.inRackOf(from, from);
   }
 
-  /** Adds the load that `pass` would take from `from` to `to`, times `sign`. */
+  /** Adds the load that a move from `from` to `to` would transfer, times `sign`. */
   addReassigned(load: Float64Array, from: BrokerLoadModel, to: BrokerLoadModel, sign: number): void {
     const end = this.brokerLoads[0] === from ? measures.length : firstOfLeader;
     for (let at = this.brokerLoads.includes(to) ? firstOfLeader : 0; at < end; at++)
@@ -65,7 +65,7 @@ export class PartitionLoad {
     else {
       from.partitionLoads.delete(this);
       to.partitionLoads.add(this);
-      // What a broker has at the start frees no room: it may leave after the new replicas have come.
+      // Moving an original replica away frees no space, because it may leave only after new replicas have arrived.
       if (!this.wasOn(from)) from.roomBytes += this.of.sizeBytes;
       if (!this.wasOn(to)) to.roomBytes -= this.of.sizeBytes;
     }
@@ -85,7 +85,7 @@ interface Band {
 
 interface Aim extends Band {
   readonly share: number;
-  /** Distances are measured in this, so that those of different measures can be added. */
+  /** Normalizes deviations, so that different measures can be summed. */
   readonly unit: number;
   /** Twice as wide. A load outside of it is brought into the narrow band. */
   readonly tolerated: Band;
@@ -117,7 +117,7 @@ export class BrokerLoadModel {
     const band = (part: number): Band => {
       const [low, high] = [share - unit * part, share + unit * part];
       if (min > 0) return { low, high };
-      // Shares come from a search, and may miss a whole number by a hair.
+      // Shares come from a numeric search, and may be slightly off an integer.
       const near = Math.round(share * 1e6) / 1e6;
       return { low: Math.min(Math.floor(near), Math.ceil(low)), high: Math.max(Math.ceil(near), Math.floor(high)) };
     };
@@ -128,7 +128,7 @@ export class BrokerLoadModel {
     return partitionLoad.of.sizeBytes <= this.roomBytes || partitionLoad.wasOn(this);
   }
 
-  /** Above 0: it has more than its share. */
+  /** Positive if the broker has more than its share. */
   relativeLoad(measure: number): number {
     const { share, unit } = this.aims[measure];
     return (this.load[measure] - share) / unit;
@@ -149,8 +149,8 @@ function sideOf(load: number, { low, high }: Band): number {
 }
 
 /**
- * Whether passing this load is worth it. The cost of a layout is the sum of the squared distances of all loads from
- * their narrow bands. Each step lowers it, so every plan ends.
+ * Whether moving this load is worthwhile. A layout's cost is the sum of the loads' squared distances from their narrow
+ * bands. Each move lowers it, so planning terminates.
  */
 export function isWorthReassigning(load: Float64Array, from: BrokerLoadModel, to: BrokerLoadModel): boolean {
   let gain = 0;

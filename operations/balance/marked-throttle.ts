@@ -1,7 +1,7 @@
 /**
- * The throttle of a run (KIP-73). Its values are marked, so that a run on any machine can remove what a killed one has
- * left, and no run touches what an operator has set. The rate is the default of all brokers, because that can be
- * removed while a broker is down.
+ * A run's replication throttle (KIP-73). Its values are marked, so that any later run can clean up after a killed one
+ * without touching an operator's settings. The rate is a cluster-wide default, which can be removed while a broker is
+ * down.
  */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -15,7 +15,7 @@ import { readTopicSettings } from './survey.ts';
 
 /** The last digits of a run's rate. */
 const rateMark = 317;
-/** No such partition exists. The entries that follow this one in a list of replicas are a run's. */
+/** A nonexistent partition that marks the start of a run's entries in a throttled replicas list. */
 const listMark = '2147483647:0';
 const allBrokers = { type: resourceType.broker, name: '' };
 const operation = { set: 0, remove: 1 } as const;
@@ -35,7 +35,7 @@ function splitList(list: string): readonly [string[], string[]] {
   return at < 0 ? [entries, []] : [entries.slice(0, at), entries.slice(at + 1)];
 }
 
-/** The list with these entries in place of those that a run had put there. `*` throttles them already. */
+/** Replaces a run's entries in the list. A list with `*` already covers them. */
 export function markedList(list: string, entries: readonly string[]): string {
   const [others] = splitList(list);
   if (entries.length === 0 || others.includes('*')) return others.join(',');
@@ -49,7 +49,7 @@ function change(name: string, value: string) {
 /** Calls throw KafkaError and NoResponse. */
 export class MarkedThrottle {
   private readonly client: Client;
-  /** What may be set, whatever a broker that lags behind says. */
+  /** The configs that may be set, even if a lagging broker does not show them. */
   private readonly topics = new Set<string>();
   private readonly rates = new Set<string>();
 
@@ -107,7 +107,7 @@ export class MarkedThrottle {
     return [...this.rates].map((key) => change(key, rate));
   }
 
-  /** Brokers with a rate that an operator has set. It holds in place of a run's. */
+  /** The brokers on which an operator's throttle rate overrides the run's. */
   async overruledOn(brokers: readonly number[]): Promise<number[]> {
     const dynamic: readonly number[] = [configSource.broker, configSource.allBrokers];
     const isOverruled = async (id: number): Promise<boolean> => {

@@ -1,4 +1,4 @@
-/** What the planner is told about a cluster, and what it returns. */
+/** The planner's input and output types. */
 import type { TopicPartition } from '../../client/cluster.ts';
 
 export interface BalancedBroker {
@@ -8,13 +8,13 @@ export interface BalancedBroker {
   readonly isUp: boolean;
   /** No log directory takes new replicas: each is cordoned or offline. */
   readonly isCordoned: boolean;
-  /** The size of its disks; null if the broker does not tell. */
+  /** The total disk size; null if the broker does not report it. */
   readonly capacityBytes: number | null;
-  /** How much more its open directories may take. */
+  /** The space available in its uncordoned directories. */
   readonly roomBytes: number;
 }
 
-/** Where the replicas of a partition are, and which of them work. */
+/** A partition's replicas, ISR and leader. */
 export interface ReplicaPlacement extends TopicPartition {
   /** The first one is the preferred leader. */
   readonly replicas: readonly number[];
@@ -35,19 +35,19 @@ export interface WeighedPartition extends ReplicaPlacement, TrafficRates {
 }
 
 export interface WeighedCluster {
-  /** Also those that are down, or only named by partitions. */
+  /** Includes brokers that are down or only referenced by partitions. */
   readonly brokers: readonly BalancedBroker[];
   readonly partitions: readonly WeighedPartition[];
 }
 
-/** What every replica adds to its broker comes first, then what only the leader adds. */
+/** Per-replica measures come first, then leader-only measures. */
 export const measures = ['disk', 'bytesIn', 'replicas', 'bytesOut', 'leaders'] as const;
 export type LoadMeasure = (typeof measures)[number];
 
 export interface BalanceGoals {
-  /** How far a broker may be from its share before something moves: 0.1 for a tenth. */
+  /** The tolerated deviation from a broker's share, such as 0.1 for 10%. */
   readonly tolerance: number;
-  /** Brokers to empty. */
+  /** The brokers to drain. */
   readonly leaving: readonly number[];
   /** False: only the replicas of the leaving brokers move. */
   readonly evensOut: boolean;
@@ -72,7 +72,7 @@ export type ReassignmentCause =
   | { readonly kind: 'preferred' | 'unfinished' | 'requested' };
 
 export interface PlannedReassignment {
-  /** As it is before the move. */
+  /** The partition before the move. */
   readonly of: WeighedPartition;
   readonly to: readonly number[];
   readonly causes: readonly ReassignmentCause[];
@@ -99,7 +99,7 @@ export interface BalancePlan {
   readonly stuck: readonly StuckReplica[];
   /** Imbalances that no reassignment can fix. */
   readonly left: readonly Imbalance[];
-  /** Brokers with replicas that are down. While there are any, nothing is evened out. */
+  /** Brokers that host replicas and are down. No balancing happens while there are any. */
   readonly down: readonly number[];
   /** Brokers that get no new replicas, except those that are leaving. */
   readonly cordoned: readonly number[];

@@ -8,7 +8,7 @@ import { planBalance } from './planner.ts';
 import type { ReassignableCluster } from './reassignable-cluster.ts';
 import { ReassignmentExecutor, type ReassignmentSettings } from './reassignment-executor.ts';
 
-/** Topics may be created on a leaving broker while it is emptied, if it cannot be cordoned. */
+/** If a leaving broker cannot be cordoned, new topics may land on it during the drain. */
 const maxPasses = 5;
 
 export interface RunSettings extends ReassignmentSettings, BalanceGoals {

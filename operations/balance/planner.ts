@@ -1,4 +1,4 @@
-/** Makes a plan from the loads of a cluster. The same loads give the same plan, in whatever order they are listed. */
+/** Plans reassignments from a cluster's loads. The plan is deterministic and independent of the input order. */
 import { evenOut, imbalanceOf } from './goal-optimizer.ts';
 import { BrokerLoadModel, firstOfLeader, PartitionLoad } from './load-model.ts';
 import {
@@ -23,7 +23,7 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
   const dealt = new Set([...members, ...brokerLoads.filter(isLeaving)]);
   setShares(members, partitionLoads, (brokerLoad) => dealt.has(brokerLoad), goals.tolerance);
   const stuck = brokerLoads.filter(isLeaving).flatMap((brokerLoad) => empty(brokerLoad, members));
-  // A broker that restarts would get its share back minutes after it was given away.
+  // Do not balance while a broker is down, or its share would move back minutes later when it restarts.
   const evensOut = goals.evensOut && down.length === 0;
   if (evensOut) {
     for (const partitionLoad of partitionLoads) if (partitionLoad.isWell) spreadOverRacks(partitionLoad, members);
@@ -72,7 +72,7 @@ function byName(a: WeighedPartition, b: WeighedPartition): number {
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1;
 }
 
-/** Sums that were added and taken away again may be a hair below 0. */
+/** Floating-point error can leave a sum slightly below 0. */
 function named(load: ArrayLike<number>): Record<LoadMeasure, number> {
   const entries = measures.map((name, at) => [name, Math.max(0, Math.round(load[at]))]);
   return Object.fromEntries(entries) as Record<LoadMeasure, number>;
@@ -97,7 +97,7 @@ function empty(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): S
 
 /** Moves replicas out of racks that have two more of them than another rack. */
 function spreadOverRacks(partitionLoad: PartitionLoad, members: readonly BrokerLoadModel[]): void {
-  // From the last, so that the leader stays.
+  // Iterate in reverse, so that the leader stays in place.
   for (const from of partitionLoad.brokerLoads.toReversed()) {
     const others = partitionLoad.inRackOf(from, from);
     if (others === 0 || !from.takesPart) continue;

@@ -1,16 +1,16 @@
-/** What a run needs of a cluster and of time: a real one gives it over the protocol, a simulated one from memory. */
+/** The cluster and clock that a run uses, implemented over the Kafka protocol or by a simulation. */
 import type { TopicPartition } from '../../client/cluster.ts';
 import type { OngoingReassignment, RefusedReassignment } from '../../client/reassignments.ts';
 import type { PlannedReassignment, ReplicaPlacement, WeighedCluster } from './model.ts';
 
-/** One look at a cluster while partitions move. Maps and sets go by `topic-partition`. */
+/** A snapshot of a cluster during reassignments. Maps and sets are keyed by `topic-partition`. */
 export interface ClusterProgress {
   readonly up: ReadonlySet<number>;
   readonly partitions: ReadonlyMap<string, ReplicaPlacement>;
   readonly moving: ReadonlyMap<string, OngoingReassignment>;
-  /** What the new replicas of the moves that were asked about still have to copy. */
+  /** The bytes that the new replicas of the queried moves still have to copy. */
   readonly lackingBytes: ReadonlyMap<string, number>;
-  /** The broker that took longest to respond a trivial request. */
+  /** The broker that was slowest to answer a trivial request. */
   readonly slowest: { readonly broker: number; readonly ms: number };
 }
 
@@ -28,9 +28,9 @@ export interface ReassignableCluster {
   reassign(
     partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
   ): Promise<RefusedReassignment[]>;
-  /** Makes the first replicas the leaders, where they are in sync. */
+  /** Elects the preferred leaders that are in sync. */
   elect(partitions: readonly TopicPartition[]): Promise<void>;
-  /** The partitions that a run has throttled, this one or one that was killed. */
+  /** The partitions throttled by this run or a killed one. */
   throttled(): Promise<ReadonlySet<string>>;
   /** Throttles these moves and no others; without moves it removes the throttle. */
   throttle(moves: readonly PlannedReassignment[], bytesPerSecond: number): Promise<void>;

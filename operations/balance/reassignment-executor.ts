@@ -1,7 +1,4 @@
-/**
- * Executes reassignments, batch by batch, and monitors the cluster meanwhile. All that it has to remember is in the
- * cluster.
- */
+/** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
@@ -16,16 +13,16 @@ import type { ClusterProgress, ReassignableCluster } from './reassignable-cluste
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
-/** A look at a large cluster is work for it: the pause is so many times as long. */
+/** Polling a large cluster is costly, so the pause is this multiple of a poll's duration. */
 const pausePerLook = 4;
 const progressEveryMs = 10_000;
-/** Trouble that lasts so long halves the throttle, and trouble that lasts `stopAfterMs` ends the run. */
+/** A health problem halves the throttle after this time, and stops the run after `stopAfterMs`. */
 const slowDownAfterMs = 3000;
 const stopAfterMs = 20_000;
-/** The throttle is doubled again after so long without trouble. */
+/** The throttle doubles again after this long without problems. */
 const speedUpAfterMs = 60_000;
 const maxHalvings = 4;
-/** A batch that has not come closer to its end for so long never will. */
+/** A batch without progress for this long counts as stalled. */
 const stallMs = 600_000;
 
 export interface ReassignmentSettings {
@@ -36,7 +33,7 @@ export interface ReassignmentSettings {
   readonly say: (line: string) => void;
 }
 
-/** A run ended early, and has tidied up. */
+/** A run stopped early and has cleaned up. */
 export class RunStopped extends CommandError {}
 
 export class ReassignmentExecutor {
@@ -53,8 +50,8 @@ export class ReassignmentExecutor {
   }
 
   /**
-   * Finishes the reassignments of a run that was killed, and removes its throttle; a live run would hold the lease that
-   * the caller holds. Throws CommandError if other reassignments are in progress.
+   * Finishes a killed run's reassignments and removes its throttle. That run cannot be alive, because the caller holds
+   * the lease. Throws CommandError if other reassignments are in progress.
    */
   async finishEarlierRun(sampleMs: number): Promise<void> {
     const { cluster } = this;
@@ -165,7 +162,7 @@ export class ReassignmentExecutor {
     return this.cluster.throttle(copying, this.bytesPerSecond + liveBytesPerSecond(copying));
   }
 
-  /** Until the partitions have their new replicas and leaders. */
+  /** Waits until the partitions have their new replicas and leaders. */
   private async follow(
     moves: readonly PlannedReassignment[],
     start: ClusterProgress,
@@ -243,7 +240,7 @@ function stopped(reason: string): RunStopped {
   return new RunStopped(`Stopped: ${reason}\nFinished moves stay, and the same command continues from there.`);
 }
 
-/** `astray` also for a moment after a change, until the broker that is asked has heard of it. */
+/** A move is also briefly `astray` after a change, until the queried broker's metadata catches up. */
 function stageOf({ of, to }: PlannedReassignment, now: ClusterProgress): 'copying' | 'electable' | 'astray' | 'done' {
   const name = partitionName(of);
   const found = now.partitions.get(name);
@@ -253,7 +250,7 @@ function stageOf({ of, to }: PlannedReassignment, now: ClusterProgress): 'copyin
   return found.leader !== to[0] && found.inSync.includes(to[0]) ? 'electable' : 'done';
 }
 
-/** Not if the old replicas alone would be fewer in sync than the minimum, and fewer than there are now. */
+/** False if cancelling would shrink the ISR to below the minimum. */
 function mayCancel({ of }: PlannedReassignment, { partitions }: ClusterProgress): boolean {
   const { inSync } = partitions.get(partitionName(of))!;
   return inSync.filter((id) => of.replicas.includes(id)).length >= Math.min(of.minInSync, inSync.length);

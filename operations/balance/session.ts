@@ -1,10 +1,10 @@
-/** What the commands that move partitions have in common. */
+/** Shared by the commands that move partitions. */
 import type { LiveCluster } from './live-cluster.ts';
 import type { RunSettings } from './once.ts';
 
 /** As the command line gives them. */
 export interface MoveFlags {
-  /** Bytes a second. */
+  /** Bytes per second. */
   readonly throttle: number;
   /** Percent. */
   readonly tolerance?: number;

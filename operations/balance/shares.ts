@@ -3,14 +3,14 @@
 import { type BrokerLoadModel, firstOfLeader, type PartitionLoad } from './load-model.ts';
 import { measures, sumOf } from './model.ts';
 
-/** Halvings of an interval, after which a double has no more digits. */
+/** Enough bisection steps to exhaust a double's precision. */
 const searchSteps = 64;
 
 /**
- * Equal parts for all members, and parts of the bytes on disk by the size of their disks. A rack has a replica of each
- * partition or so, however few brokers it has: those of a small rack get more.
+ * Gives members equal shares, with disk usage proportional to capacity. Each rack holds about one replica of every
+ * partition, so brokers in a small rack get more.
  *
- * @param isDealt whether the load of a broker is dealt out to the members.
+ * @param isDealt whether a broker's load is distributed among the members.
  */
 export function setShares(
   members: readonly BrokerLoadModel[],
@@ -40,7 +40,7 @@ export function setShares(
   }
 }
 
-/** Parts of `total` in proportion to the weights, as far as each stays between `min` and `max`. */
+/** Divides `total` in proportion to the weights, clamping each part between `min` and `max`. */
 function divide(total: number, weights: readonly number[], min: number, max: number): number[] {
   const partsAt = (factor: number): number[] => weights.map((each) => Math.min(max, Math.max(min, factor * each)));
   let [low, high] = [0, total / Math.min(...weights)];

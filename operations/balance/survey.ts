@@ -1,4 +1,4 @@
-/** Asks a cluster what it has, over the public protocol. All calls throw KafkaError and NoResponse. */
+/** Reads the cluster's state over the Kafka protocol. All calls throw KafkaError or NoResponse. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
@@ -23,13 +23,13 @@ export interface RegisteredBroker {
 
 export interface ClusterSurvey {
   readonly clusterId: string;
-  /** By id; those that are fenced too. */
+  /** Sorted by ID, including fenced brokers. */
   readonly brokers: readonly RegisteredBroker[];
   /** By `topic-partition`. */
   readonly partitions: ReadonlyMap<string, ReplicaPlacement>;
 }
 
-/** Asks the same broker for as long as it responds: another one may lag behind, and show a finished move as undone. */
+/** Sticks to one broker while it responds, because another may lag and show a finished move as pending. */
 export class Surveyor {
   private readonly client: Client;
   private node: number | undefined;

@@ -1,4 +1,4 @@
-/** Measures the bytes that go into partitions and out of them. */
+/** Measures partitions' bytes in and out. */
 import { isError, partitionName } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { groupOffsets } from '../../client/groups.ts';
@@ -7,7 +7,7 @@ import type { ReplicaPlacement, TrafficRates } from './model.ts';
 
 const groupsAtOnce = 20;
 
-/** Ends a measurement. Partitions without traffic are missing. Both maps go by `topic-partition`. */
+/** Ends a measurement. Idle partitions are omitted. Both maps are keyed by `topic-partition`. */
 type EndMeasuring = (sizeBytes: ReadonlyMap<string, number>) => Promise<Map<string, TrafficRates>>;
 
 /** Millrace's brokers count the bytes. For partitions that other brokers lead, they are estimated. */
@@ -38,8 +38,8 @@ export async function beginMeasuring(
 }
 
 /**
- * In: the new records, times the average size of a stored one. The growth of the log would miss what retention deletes
- * meanwhile. Out: the same for each group with members that has an offset in the partition.
+ * Estimates bytes in as new records times the average record size, because log growth would miss concurrent deletions.
+ * Bytes out are that amount for each active group with an offset in the partition.
  */
 async function beginEstimating(client: Client, partitions: readonly ReplicaPlacement[]): Promise<EndMeasuring> {
   const offsetsAt = async (at: 'earliest' | 'latest'): Promise<number[]> => {

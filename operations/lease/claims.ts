@@ -17,7 +17,7 @@ export interface LeaseClaim {
   readonly id: string;
   /** Null if another command has revoked the claim. */
   readonly holder: LeaseHolder | null;
-  /** Differs after each renewal: its time in milliseconds since 1970, by the holder's clock. */
+  /** The last renewal time in epoch milliseconds, on the holder's clock. It changes with every renewal. */
   readonly renewal: number | null;
 }
 
@@ -27,7 +27,7 @@ export type ClaimChange = Partial<Omit<LeaseClaim, 'id'>>;
 /** Writes are totally ordered, and a read sees a prefix of them. All calls throw KafkaError and NoResponse. */
 export interface ClaimStore {
   read(): Promise<LeaseClaim[]>;
-  /** Is never sent twice, but may still take effect after it has thrown. */
+  /** A write is never retried, but may still take effect after it has thrown. */
   write(id: string, change: ClaimChange): Promise<void>;
   /** Succeeds only if the cluster accepts writes at present. */
   probe(): Promise<void>;

@@ -7,7 +7,7 @@ export interface LeaseHolder {
   readonly command: string;
   readonly host: string;
   readonly pid: number;
-  /** Equal for processes that see each other's pids; empty where the system does not tell. */
+  /** Equal for processes in the same PID namespace; empty if the system does not report it. */
   readonly pidNamespace: string;
 }
 
@@ -23,7 +23,7 @@ export function thisProcess(command: string): LeaseHolder {
   return { command, host: hostname(), pid: process.pid, pidNamespace: ownPidNamespace() };
 }
 
-/** True only if the holder ran on this machine and its process has ended, so nobody needs to wait for the expiry. */
+/** True only if the holder was a local process that has exited, in which case the expiry need not be awaited. */
 export function hasExited({ host, pid, pidNamespace }: LeaseHolder): boolean {
   if (pidNamespace === '' || pidNamespace !== ownPidNamespace() || host !== hostname() || !(pid > 0)) return false;
   try {
@@ -47,7 +47,7 @@ export function encodeHolder(holder: LeaseHolder): string {
 
 export function decodeHolder(text: string): LeaseHolder {
   const fields = new URLSearchParams(text);
-  // The text comes from the cluster and goes to a terminal.
+  // Sanitize the text, which comes from the cluster and is printed to a terminal.
   const field = (name: keyof LeaseHolder): string => (fields.get(name) ?? '').replace(/\p{Cc}/gu, '\u{fffd}');
   return {
     command: field('command'),

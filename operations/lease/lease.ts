@@ -8,7 +8,7 @@ import { CommandError } from '../command-error.ts';
 import type { ClaimChange, ClaimStore, LeaseClaim } from './claims.ts';
 import { holderText, type LeaseHolder } from './holder.ts';
 
-/** A claim expires when another command has seen it unchanged for so long, while the cluster accepted writes. */
+/** A claim expires once another command has seen it unchanged for this long while the cluster accepted writes. */
 export const leaseExpiryMs = 30_000;
 const renewEveryMs = 3000;
 const pollMs = 500;
@@ -107,13 +107,13 @@ export class Lease {
         say(`Waiting for the cluster's lease: ${obstacle}.`);
         said = obstacle;
       }
-      // The random part separates two commands that have both withdrawn their claims.
+      // The jitter breaks the tie between two commands that both withdrew their claims.
       await environment.sleep(pollMs / 2 + environment.randomBelow(pollMs), signal);
     }
     throw new CommandError('Interrupted while waiting for the lease.');
   }
 
-  /** Returns what is in the way, or null if the lease is acquired. */
+  /** Returns the reason for waiting, or null if the lease was acquired. */
   private async attempt(): Promise<string | null> {
     const { store, randomBelow } = this.environment;
     await this.withdraw();
@@ -191,7 +191,7 @@ export class Lease {
     return renewed;
   }
 
-  /** A failure does not end the work, which may have a stopped node to start again. The next `confirm` throws it. */
+  /** A failure does not abort the work, which may have to restart a stopped node. The next `confirm` throws it. */
   private async keepRenewing(ended: AbortSignal): Promise<void> {
     for (let pauseMs = renewEveryMs; ; ) {
       await this.environment.sleep(pauseMs, ended);

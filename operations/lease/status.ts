@@ -11,7 +11,7 @@ export interface LeaseStatus {
   readonly isExpired: boolean;
 }
 
-/** Who holds the lease; null if nobody does. Throws KafkaError and NoResponse. */
+/** The lease's holder, or null if it is free. Throws KafkaError or NoResponse. */
 export async function readLease(client: Client): Promise<LeaseStatus | null> {
   const claims = (await new ClusterClaims(client).read()).filter(({ holder }) => holder !== null);
   const [newest] = claims.sort((a, b) => (b.renewal ?? 0) - (a.renewal ?? 0));

@@ -20,7 +20,7 @@ export interface BrokerMirrors extends MirrorDescriptions {
   readonly error: Error | null;
 }
 
-/** By rising ID, so the first one is the coordinator. Throws KafkaError and NoResponse, also if no broker responds. */
+/** Sorted by ID, so the first is the coordinator. Throws KafkaError or NoResponse, including if no broker responds. */
 export async function surveyBrokers(client: Client): Promise<BrokerMirrors[]> {
   const nodes = (await client.admin.nodes()).sort((a, b) => a - b);
   const brokers = await Promise.all(nodes.map((node) => describeBroker(client, node)));

@@ -31,8 +31,8 @@ function differingField(a: ReadRecord, b: ReadRecord): string | null {
 }
 
 /**
- * Each side compacts at its own time. So in a compacted topic, a record may be on one side only if it is a tombstone, or
- * if a later record has its key. Records from `endOffset` on count only as such later ones. Throws CommandError.
+ * Each side compacts independently, so in a compacted topic a record may be missing on one side only if it is a
+ * tombstone or was superseded. Records from `endOffset` on count only as superseding records. Throws CommandError.
  */
 export async function compareRecords(
   source: AsyncIterator<ReadRecord, void>,

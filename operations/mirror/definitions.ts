@@ -16,7 +16,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { definitionIn, definitionsIn, lacksMirroring, surveyBrokers, untilApplied } from './brokers.ts';
 
-/** What a user chooses. */
+/** The user-settable fields of a definition. */
 export type MirrorOptions = Omit<
   MirrorDefinition,
   'version' | 'state' | 'sourceClusterId' | 'level' | 'stoppedTopics' | 'resumedTopics' | 'stoppedBy'
@@ -28,7 +28,7 @@ export interface StoredMirror {
   readonly unconfirmed: readonly number[];
 }
 
-/** Within this time brokers show the version that made the controller refuse a change. */
+/** How long to wait for brokers to show the conflicting version after a rejected change. */
 const conflictTimeoutMs = 3000;
 
 /** Throws KafkaError, and CommandError without the permission. */
@@ -72,7 +72,7 @@ async function hasCurrentLevel(client: Client, sample: MirrorDefinition): Promis
   return (await store(client, randomUUID(), { ...sample, version: 1, level: 0 }, {}, true)) !== null;
 }
 
-/** Throws CommandError if some node would ignore what `feature` names. */
+/** Throws CommandError if any node would ignore `feature`. */
 export async function requireCurrentLevel(client: Client, sample: MirrorDefinition, feature: string): Promise<void> {
   if (await hasCurrentLevel(client, sample)) return;
   throw new CommandError(`Nothing was changed: ${feature} needs a newer release on all brokers and controllers`);

@@ -5,7 +5,7 @@ import type { SyncTask } from '../../engine/protocol/mirror-report.ts';
 import { countText } from '../count-text.ts';
 import { type MirrorStatus, readMirrorStatus, sum } from './status.ts';
 
-/** Errors such as a leader that is not elected yet pass within this time. */
+/** Transient errors, such as a pending leader election, clear within this time. */
 const errorGraceMs = 5000;
 const alignmentTimeoutMs = 30_000;
 

@@ -30,7 +30,7 @@ export function isShareGroup({ groupType }: ListedGroup): boolean {
   return groupType.toLowerCase() === 'share';
 }
 
-/** ListGroups tells the state only since Kafka 2.6. */
+/** ListGroups reports the state only since Kafka 2.6. */
 export async function hasMembers(client: Client, { groupId, groupState }: ListedGroup): Promise<boolean> {
   const state = groupState || (await client.admin.group(groupId)).groupState;
   return state !== 'Empty' && state !== 'Dead';
@@ -52,7 +52,9 @@ export async function readPositions(
   };
 }
 
-/** The source's leader epochs would make a consumer ignore this cluster's metadata, or suspect a truncation. */
+/**
+ * Omits the source's leader epochs, which would make consumers ignore this cluster's metadata or detect a truncation.
+ */
 export function writePositions(
   client: Client,
   group: ListedGroup,

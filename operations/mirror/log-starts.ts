@@ -19,6 +19,6 @@ export async function wantedStarts(
       at: startTimeMs === null || isCompacted(each.topic) ? 'earliest' : { timestampMs: startTimeMs },
     })),
   );
-  // No record is needed of a partition that has only older ones.
+  // If all of a partition's records predate the start time, none are needed.
   return starts.map((start, index) => (isError(start) || start.offset >= 0 ? start : (ends[index] ?? start)));
 }

@@ -25,7 +25,7 @@ export interface AbortedAtCutover {
 export interface OpenedTopics {
   readonly opened: readonly string[];
   readonly readOnly: readonly { readonly topic: string; readonly reason: string }[];
-  /** By this run. */
+  /** The transactions aborted by this run. */
   readonly aborted: readonly AbortedAtCutover[];
   /** Live brokers that have not confirmed that the topics are writable. */
   readonly unconfirmed: readonly number[];
@@ -35,7 +35,7 @@ export interface Waiting {
   readonly timeoutMs: number;
   /** Ends the attempts early. */
   readonly signal?: AbortSignal;
-  /** Gets the reasons after each attempt that was not the last. */
+  /** Receives the reasons before each retry. */
   readonly onWait?: (reasons: readonly string[]) => void;
 }
 

@@ -1,4 +1,4 @@
-/** What is wrong with a mirror, and what an operator does about it. Pure. */
+/** A mirror's problems and their remedies. Pure. */
 
 import { isTopicStopped } from '../../engine/base/mirror.ts';
 import type { FailureReason } from '../../engine/protocol/mirror-report.ts';
@@ -11,7 +11,7 @@ export interface MirrorProblem {
   readonly advice: string;
 }
 
-/** Different error texts that are listed. */
+/** The maximum number of distinct errors listed. */
 const maxErrors = 10;
 
 export function mirrorProblems(status: MirrorStatus): MirrorProblem[] {

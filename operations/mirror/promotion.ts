@@ -1,4 +1,6 @@
-/** What comes before a mirror is stopped: the user's permissions, and for a promotion, the verification of the source. */
+/**
+ * The checks before a mirror is stopped: the user's permissions and, for a promotion, verification against the source.
+ */
 import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
@@ -46,7 +48,7 @@ export async function checkCutoverAccess(client: Client, status: MirrorStatus): 
   );
 }
 
-/** What the brokers' reports say against a promotion. Pure. */
+/** The promotion blockers in the brokers' reports. Pure. */
 export function localBlockers({ name, definition, topics, unresponsive }: MirrorStatus): PromotionCheck {
   const fatal = (blockers: readonly string[]): PromotionCheck => ({ blockers, isFatal: true, groupCount: 0 });
   if (definition.state === 'PAUSED')
@@ -96,8 +98,8 @@ export interface VerifiedPromotion extends PromotionCheck {
 }
 
 /**
- * Waits until everything of the source is here. Returns the last check, which has blockers if waiting has ended
- * without success, or null if another command has stopped the mirror meanwhile.
+ * Waits until the mirror has fully caught up. Returns the last check, which has blockers if the wait failed, or null if
+ * another command stopped the mirror.
  */
 export async function verifyPromotion(
   client: Client,

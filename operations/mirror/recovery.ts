@@ -1,4 +1,4 @@
-/** Continues failed partitions, at the cost of records. */
+/** Resumes failed partitions, at the cost of losing records. */
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { backOff, isRetriable } from '../../client/with-retries.ts';

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { listingGaps } from '../../client/listing.ts';
 
-/** Why topics or groups of the source may be unknown to its user, in sentences. */
+/** The reasons why source topics or groups may be hidden from the mirror's user. */
 export async function sourceGaps(source: Client, includesGroups: boolean): Promise<string[]> {
   const gaps = await Promise.all([listingGaps(source, 'Topic'), includesGroups ? listingGaps(source, 'Group') : []]);
   return gaps.flat().map((gap) => `Only what the source lists for its user was checked. ${gap}`);

@@ -31,7 +31,7 @@ export interface TopicStatus extends Lag {
   readonly unknown: number;
   /** The number of partitions without a leader here. */
   readonly offline: number;
-  /** The number of partitions whose lag is not in `lastKnownLagRecords`, because nobody knows it. */
+  /** The number of partitions whose lag is unknown, and thus missing from `lastKnownLagRecords`. */
   readonly unmeasured: number;
   /** The number of partitions that lack the source's oldest records. */
   readonly startingLate: number;
@@ -97,7 +97,7 @@ export function mirrorStatus(
     .map(({ node, error }) => ({ broker: node, reason: error?.message ?? 'its mirror thread does not respond' }));
   const { sync = null, fencedTopics = [] } = reportOf(brokers[0]!, name) ?? {};
   const ofTopics = sync?.find(({ task }) => task === 'topics');
-  // Nobody measures the lag of a selected topic that is not mirrored.
+  // The lag of a selected but unmirrored topic is unknown.
   const isWhole = !ofTopics?.missingCount && (topics.length > 0 || !ofTopics?.error);
   const isKnown = (key: keyof Lag): boolean =>
     isRunning && isWhole && topics.every((topic) => topic[key] !== null || topic.state === 'STOPPED');

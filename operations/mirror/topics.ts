@@ -72,7 +72,7 @@ export async function checkDeleteAccess(client: Client, names: readonly string[]
   );
 }
 
-/** By ID, so that a topic that has got the name since is not deleted. Throws KafkaError. */
+/** Deletes by ID, in case a topic has been recreated. Throws KafkaError. */
 export async function deleteTopics(client: Client, topics: readonly KnownTopic[]): Promise<void> {
   for (const piece of inPieces(topics)) {
     const request = { topics: piece.map(({ id }) => ({ name: null, topicId: id })), timeoutMs: 30_000 };

@@ -16,8 +16,8 @@ const memberTimeoutMs = 60_000;
 const hasMembers: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.NON_EMPTY_GROUP]);
 
 /**
- * `ends` has the new end offsets by partition name. Returns the partitions in which a group stays beyond, with the
- * reason. Groups that cannot be checked may have nothing to do with the mirror, so they only cause a warning.
+ * `ends` holds the new end offsets by partition name. Returns the partitions where a group's offset could not be
+ * lowered, with the reason. Groups that cannot be checked may be unrelated to the mirror, so they only cause a warning.
  */
 export async function lowerOffsets(
   client: Client,

@@ -19,13 +19,13 @@ export interface MirrorVerification {
   readonly source: Client;
   readonly local: Client;
   readonly definition: MirrorDefinition;
-  /** How long to wait for what the source had when it was read. */
+  /** How long to wait for the mirror to reach the state read from the source. */
   readonly timeoutMs: number;
 }
 
 export interface VerifiedPartition extends TopicPartition {
   readonly isCompacted: boolean;
-  /** Otherwise it was promoted, and may have more records here. */
+  /** False for a promoted topic, which may have more records locally. */
   readonly isReadOnly: boolean;
   /** Every Millrace has topic IDs, and no other source hides delayed records from consumers. */
   readonly hasSourceId: boolean;
@@ -53,7 +53,7 @@ export async function verifyPartition(
     try {
       const bounds = await commonRange(verification, partition);
       if ('what' in bounds) return { count: 0, difference: bounds };
-      // What has replaced a record of a compacted topic may lie beyond the common range.
+      // In a compacted topic, the superseding record may lie beyond the common range.
       if (partition.isCompacted && bounds.endDifference !== null) return { count: 0, difference: bounds.endDifference };
       const { count, difference } = await compareRecords(
         committedRecords(verification.source, partition, bounds.from, bounds.to),

@@ -1,4 +1,4 @@
-/** Empties a broker, and fills it again. */
+/** Drains a broker, and returns it to service. */
 
 import { errorCode } from '#engine/protocol/errors.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
@@ -15,7 +15,7 @@ import { brokerResource, cordonKey, uncordon, untilBrokerIs } from './steps.ts';
 export async function emptyBroker(work: NodeWork, id: number, moving: RunSettings, isUp: boolean): Promise<void> {
   const settings = { ...moving, leaving: [id], evensOut: false };
   await new ReassignmentExecutor(work.cluster, settings).finishEarlierRun(settings.sampleMs);
-  // Nothing is changed for a drain that cannot end.
+  // Check that the drain can complete before changing anything.
   await refuseHiddenTopics(work, id);
   const { stuck } = planFor(await work.cluster.weigh(0), settings);
   if (stuck.length > 0) throw new CommandError(stuckSentences(stuck).join('\n'));

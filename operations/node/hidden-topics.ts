@@ -14,7 +14,7 @@ export async function hiddenReplicas(client: Client, survey: ClusterSurvey, id: 
   return hidden && `${isUp ? 'has' : 'is down, and may have'} replicas of ${hidden}`;
 }
 
-/** The same for what a stop of this running broker would take offline. */
+/** Like `hiddenReplicas`, for the partitions that stopping this broker would take offline. */
 export async function hiddenLastReplicas(client: Client, survey: ClusterSurvey, id: number): Promise<string | null> {
   if ((await listingGaps(client, 'Topic')).length === 0) return null;
   const others = liveBrokers(survey).filter((each) => each !== id);

@@ -1,4 +1,4 @@
-/** What the steps in the life of a node work with: the cluster, a way to wait, and a way to tell. */
+/** The context of node lifecycle steps: cluster access, waiting and progress output. */
 import { isError } from '../../client/ask-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
@@ -12,12 +12,12 @@ import { pause } from '../pause.ts';
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
-/** Most waits are over before anybody wonders. */
+/** Waits shorter than this print no message. */
 const silentMs = 1000;
 const repeatMs = 10_000;
 
 export interface NodeFlags {
-  /** Seconds for each wait; without it there is no limit. */
+  /** The limit per wait in seconds; unlimited by default. */
   readonly timeout?: number;
   /** Shell commands. */
   readonly stopWith?: string;
@@ -49,7 +49,7 @@ export class NodeWork {
     return describeMembers((key, request) => this.client.call(key, request, { timeoutMs: askTimeoutMs }));
   }
 
-  /** A first signal takes effect only after these steps. */
+  /** Defers the first signal until these steps have finished. */
   async uninterruptibly(reason: string, steps: () => Promise<void>): Promise<void> {
     if (this.signal.aborted) throw new CommandError('Interrupted.');
     const explain = (): void => this.say(`${reason} A second Ctrl-C ends the command at once.`);
@@ -64,8 +64,8 @@ export class NodeWork {
   }
 
   /**
-   * Asks until nothing is in the way, and says what is. A cluster that does not respond is in the way too: its nodes
-   * come and go. Throws CommandError after `--timeout` and on a signal.
+   * Polls until `obstacle` returns null, printing the reason while it waits. An unresponsive cluster is retried too,
+   * since nodes may be restarting. Throws CommandError after `--timeout` or on a signal.
    */
   async waitFor(what: string, obstacle: () => Promise<string | null>): Promise<void> {
     const startMs = this.cluster.nowMs();

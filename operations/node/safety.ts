@@ -1,16 +1,16 @@
-/** Whether a node can stop without clients losing anything, and whether it is whole again. */
+/** Checks whether a node can stop safely, and whether it has caught up again. */
 import { partitionName } from '../../client/ask-leaders.ts';
 import { lostVoters, type QuorumMember } from '../../client/quorum.ts';
 import { namesText } from '../balance/explain.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
 import { countText } from '../count-text.ts';
 
-/** A controller that lacks no more records of the metadata log has them in a moment. */
+/** A controller within this many metadata records counts as caught up. */
 const caughtUpRecords = 100;
 
 export interface StopRisk {
   readonly text: string;
-  /** No waiting helps: the cluster has too few replicas or voters for it. */
+  /** Waiting will not help, because the cluster has too few replicas or voters. */
   readonly isLasting: boolean;
 }
 
@@ -63,7 +63,7 @@ export function isCaughtUp({ lag, role }: QuorumMember): boolean {
   return role !== 'silent' && lag <= caughtUpRecords;
 }
 
-/** Its replicas that have a leader to copy from, and are not in sync. */
+/** The broker's out-of-sync replicas that have a leader to fetch from. */
 export function lagOn(id: number, partitions: Iterable<ReplicaPlacement>): ReplicaPlacement[] {
   return [...partitions].filter(
     ({ replicas, inSync, leader }) => leader >= 0 && replicas.includes(id) && !inSync.includes(id),

@@ -1,4 +1,4 @@
-/** Steps that several of the `millrace node` commands take. */
+/** Steps shared by the `millrace node` commands. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
@@ -22,7 +22,7 @@ export async function readSetting(work: NodeWork, id: number, key: string): Prom
   return configs.find(({ name }) => name === key)?.value ?? '';
 }
 
-/** Takes back the cordon of a drain. One on single directories is the operator's, and stays. */
+/** Removes a drain's cordon. Cordons on individual directories belong to the operator and are kept. */
 export async function uncordon(work: NodeWork, id: number, message: string): Promise<void> {
   if ((await readSetting(work, id, cordonKey)) !== '*') return;
   work.say(message);
@@ -37,7 +37,7 @@ export function isUpIn({ brokers }: ClusterSurvey, id: number): boolean {
   return brokers.some((each) => each.id === id && each.isUp);
 }
 
-/** As a broker or a voter, or only as a name in the replicas of a partition. */
+/** Whether the node is a broker or voter, or appears in any partition's replicas. */
 export function isKnown(id: number, { brokers, partitions }: ClusterSurvey, members: readonly QuorumMember[]): boolean {
   const isIt = (each: { readonly id: number }): boolean => each.id === id;
   return (
@@ -57,7 +57,7 @@ export async function readRisks(work: NodeWork, id: number): Promise<StopRisk[]>
   return hidden === null ? risks : [...risks, { text: `it ${hidden}`, isLasting: true }];
 }
 
-/** Throws CommandError for risks that no waiting ends, unless `--force` accepts them. */
+/** Throws CommandError for permanent risks, unless `--force` accepts them. */
 export function refuseLasting(work: NodeWork, id: number, risks: readonly StopRisk[]): void {
   const lasting = risks.filter(({ isLasting }) => isLasting).map(({ text }) => text);
   if (lasting.length === 0 || work.flags.force === true) return;
@@ -84,7 +84,7 @@ export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'):
   });
 }
 
-/** Until the broker serves, has all its replicas in sync, and leads the partitions that prefer it. */
+/** Waits until the broker is up, has all replicas in sync, and has regained its preferred leaderships. */
 export async function untilWhole(work: NodeWork, id: number): Promise<void> {
   await untilBrokerIs(work, id, 'up');
   work.say(`Broker ${id} is online. Its replicas are catching up.`);
@@ -107,7 +107,7 @@ export async function untilWhole(work: NodeWork, id: number): Promise<void> {
   });
 }
 
-/** As clients reach the broker, or else as other controllers reach the controller. */
+/** The node's advertised broker host, or else its controller host. */
 export async function hostOf(work: NodeWork, id: number, { brokers }: ClusterSurvey): Promise<string> {
   const broker = brokers.find((each) => each.id === id);
   if (broker !== undefined) return broker.host;

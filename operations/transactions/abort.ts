@@ -12,13 +12,13 @@ interface Marker {
   readonly coordinatorEpoch: number;
 }
 
-/** How `abort` was told which transaction it shall end. */
+/** Identifies the transaction to abort. */
 export type Abortion = { readonly startOffset: bigint } | Marker;
 
-/** Ends a transaction in one partition by a marker, whatever its coordinator knows. Throws CommandError. */
+/** Writes an abort marker to one partition, bypassing the coordinator. Throws CommandError. */
 export async function abort(client: Client, at: TopicPartition, abortion: Abortion): Promise<void> {
   const marker = 'startOffset' in abortion ? await findOpen(client, at, abortion.startOffset) : abortion;
-  // A producer whose first transaction hangs has had no marker yet, and no coordinator's epoch: 0 fences nothing.
+  // If a producer's first transaction hangs, it has no coordinator epoch yet. Epoch 0 fences nothing.
   const coordinatorEpoch = Math.max(0, marker.coordinatorEpoch);
   const values = [
     `topicPartition=${at.topic}-${at.partition}`,

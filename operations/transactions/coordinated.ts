@@ -1,4 +1,4 @@
-/** What the coordinators of transactions say, and what they are told. */
+/** Requests to transaction coordinators. */
 
 import type { TransactionState as DescribedTransaction } from '#engine/protocol/generated/describe-transactions-response.js';
 import type { ListTransactionsRequest } from '#engine/protocol/generated/list-transactions-request.js';
@@ -42,7 +42,7 @@ export async function describeTransaction(client: Client, transactionalId: strin
   return state;
 }
 
-/** FindCoordinator: a key that is a transactional id. */
+/** The FindCoordinator key type for transactional IDs. */
 const transactionKey = 1;
 
 /** Node id. Throws KafkaError. */
@@ -58,8 +58,8 @@ export async function coordinatorOfTransaction(client: Client, transactionalId: 
 const concurrentPauseMs = 100;
 
 /**
- * A new producer takes the id, which fences the producer of before and aborts its transaction. Like Apache Kafka's
- * clients it asks for a time limit of transactions as long as that of a request. Throws KafkaError.
+ * Initializes a new producer with the ID, which fences the old one and aborts its transaction. As in Apache Kafka's
+ * clients, the transaction timeout equals the request timeout. Throws KafkaError.
  */
 export async function terminateTransaction(
   client: Client,
@@ -71,7 +71,7 @@ export async function terminateTransaction(
   const endMs = monotonicMs() + callTimeoutMs;
   for (;;) {
     const { errorCode: code } = await client.call(apiKey.InitProducerId, request, options);
-    // The coordinator responds so while it ends the transaction.
+    // The coordinator returns CONCURRENT_TRANSACTIONS while it aborts the transaction.
     if (code !== errorCode.CONCURRENT_TRANSACTIONS || monotonicMs() + concurrentPauseMs > endMs) {
       throwIfError(code, `transactional id ${transactionalId}`);
       return;

@@ -2,8 +2,8 @@ import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from '../command-error.ts';
 
 /**
- * Waits for `work`. If a broker refuses it, or none responds, the command ends with `what` failed and the reason, which
- * `reasonOf` may word for some error codes. Throws CommandError.
+ * Awaits `work`, and turns Kafka and connection errors into a CommandError that names `what` and the reason. `reasonOf`
+ * can customize the reason.
  */
 export async function explain<T>(
   what: string,

@@ -13,7 +13,7 @@ const partitionsPerCall = 500;
 export interface Search {
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
-  /** Node id: only what has a replica there, as that replica knows it. */
+  /** Restricts the search to this broker's replicas and their producer state. */
   readonly broker?: number | undefined;
   /** Transactions that last longer are suspicious. */
   readonly maxTimeoutMs: number;
@@ -29,14 +29,14 @@ export interface HangingTransaction extends OpenTransaction {
 }
 
 /**
- * Transactions that are open in a partition for longer than any should be, and that their coordinator will not end there:
- * it does not know the producer, or does not count the partition to its transaction. Throws CommandError.
+ * Finds transactions that have been open in a partition for too long and that their coordinator will not end, because
+ * it does not know the producer or the partition is not in its transaction. Throws CommandError.
  */
 export async function findHanging(client: Client, search: Search): Promise<HangingTransaction[]> {
   return hangingAmong(client, await partitionsToSearch(client, search), search);
 }
 
-/** The same for these partitions. Throws CommandError. */
+/** Like `findHanging`, for the given partitions. Throws CommandError. */
 export async function hangingAmong(
   client: Client,
   partitions: readonly TopicPartition[],
@@ -66,7 +66,7 @@ async function withoutMirrored(client: Client, open: readonly OpenTransaction[])
   return open.filter(({ topic }) => !mirrored.has(topic));
 }
 
-/** Those that the coordinator will still end. Throws KafkaError. */
+/** The partitions that the coordinator will still write markers to. Throws KafkaError. */
 async function partitionsOf(client: Client, transactionalId: string): Promise<ReadonlySet<string>> {
   try {
     const { topics } = await describeTransaction(client, transactionalId);
@@ -99,7 +99,7 @@ async function findOld(
   return old;
 }
 
-/** Without a topic: those of all topics that are not internal. */
+/** Defaults to the partitions of all non-internal topics. */
 async function partitionsToSearch(client: Client, { topic, partition, broker }: Search): Promise<TopicPartition[]> {
   if (topic !== undefined && partition !== undefined) return [{ topic, partition }];
   let topics: readonly KnownTopic[];

@@ -1,7 +1,7 @@
 const { startBroker } = require('millrace');
 const { openQueue } = require('millrace/queue');
 
-test('a delayed job runs when the clock of the broker reaches it', async () => {
+test('a delayed job runs when the broker clock reaches its due time', async () => {
   jest.useFakeTimers();
   const broker = await startBroker({ topics: { reminders: { configs: { 'millrace.delayed.delivery': true } } } });
   const queue = await openQueue({ brokers: broker.address, topic: 'reminders', group: 'callers' });

@@ -20,7 +20,7 @@ test('an order is sent with its customer as key', async () => {
   expect(await broker.read('orders')).toMatchObject([{ key: 'ada', value: 'one book' }]);
 });
 
-test('a consumer reads what was ordered before it came', async () => {
+test('a consumer reads orders produced before it started', async () => {
   await broker.produce('orders', [{ key: 'bob', value: 'two books' }]);
   const consumer = new Consumer({
     clientId: 'shop',

@@ -2,7 +2,7 @@ import { startBroker } from 'millrace';
 import { openQueue } from 'millrace/queue';
 import { expect, test, vi } from 'vitest';
 
-test('a delayed job runs when the clock of the broker reaches it', async () => {
+test('a delayed job runs when the broker clock reaches its due time', async () => {
   vi.useFakeTimers();
   const broker = await startBroker({ topics: { reminders: { configs: { 'millrace.delayed.delivery': true } } } });
   const queue = await openQueue({ brokers: broker.address, topic: 'reminders', group: 'callers' });

@@ -45,7 +45,7 @@ export class GroupConfigs {
             findings,
           );
         } else if (configs.code !== errorCode.INVALID_REQUEST) {
-          // The ignored error comes from Kafka 3, which has no group configs.
+          // INVALID_REQUEST is expected from Kafka 3, which has no group configs.
           findings.skip(`The configs of group ${group} cannot be described at the source: ${configs.message}`);
         }
       });

@@ -2,10 +2,10 @@
  * A bucket prefix or directory with backups:
  *
  *     backups/ID      a manifest; it is written last, and makes the backup exist
- *     parts/SHA-256   lists that manifests name
+ *     parts/SHA-256   lists that manifests reference
  *     segments/saved  records and indexes, in the layout of Aiven's plugin for tiered storage
  *     pins/NAME       backups that restored clusters read
- *     locks/NAME      commands that are at work, and the checkpoints of unfinished backups
+ *     locks/NAME      running commands, and the checkpoints of unfinished backups
  */
 
 import type { Shape } from '../../engine/base/json-shapes.ts';

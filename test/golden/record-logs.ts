@@ -14,7 +14,7 @@ export interface KeyedValue {
   readonly value: Uint8Array | null;
 }
 
-/** One batch for each record. */
+/** Writes one batch per record. */
 export function writeLog(path: string, records: readonly KeyedValue[], options: BatchOptions = {}): void {
   const first = options.baseOffset ?? 0;
   const batches = records.map(({ key, value }, at) =>

@@ -1,4 +1,4 @@
-/** The promise to those who have data: a directory of every format version opens whole. */
+/** Data compatibility: a data directory of every format version opens without loss. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ test('every format version in the docs has its commit and its stored examples', 
 });
 
 for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-killed`])) {
-  test(`the data directory ${name} has every record and every offset, also after a restart`, async (t) => {
+  test(`the data directory ${name} has every record and offset, before and after a restart`, async (t) => {
     const home = tempDirFor(t);
     const unpacked = await runCommand('tar', ['-xzf', join(stored, `${name}.tar.gz`), '-C', home]);
     assert.equal(unpacked.code, 0, unpacked.stderr);

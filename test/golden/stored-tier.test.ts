@@ -1,4 +1,4 @@
-/** The promise to those who have data: a tier and a backup that a release wrote open whole. */
+/** Data compatibility: tiered data and backups from every release open without loss. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

@@ -1,10 +1,10 @@
-/** A node with a tier and a backup, all below one directory, as write-stored-tier.ts fills it. */
+/** A node with a tier and a backup under one directory, as written by write-stored-tier.ts. */
 import { join } from 'node:path';
 
 export const storedTierFolder = join(import.meta.dirname, 'stored-tier');
 /** The first records are only in the tier; the last ones are only on disk. */
 export const storedValues = Array.from({ length: 60 }, (_, at) => `record ${at} äöü`);
-/** Of `encrypted-1.tar.gz`, a backup in version 1 of the encryption format. */
+/** The key for `encrypted-1.tar.gz`, a backup in version 1 of the encryption format. */
 export const storedKey = '0123456789abcdef'.repeat(4);
 export const tieredCount = 40;
 

@@ -1,7 +1,7 @@
 /**
- * Writes the example of a format version: `node test/golden/write-stored-data.ts COMMIT CHECKOUT`, where CHECKOUT is a work
- * tree of that commit after `npm ci`. Its node fills two directories, one stopped in order and one killed, which are kept in
- * test/golden/stored-data with what a client read from them. Needs kcat and tar.
+ * Writes the example of a format version: `node test/golden/write-stored-data.ts COMMIT CHECKOUT`, where CHECKOUT is a
+ * work tree of that commit after `npm ci`. That release fills two data directories, one ending in a clean shutdown and
+ * one in a kill. They are stored in test/golden/stored-data, along with what a client read. Requires kcat and tar.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -73,7 +73,7 @@ async function fill(node: Millrace): Promise<void> {
     written += 20;
     return (await readKeyed(wire, 'compacted', 0)).length < written;
   }, 'the topic is compacted');
-  // What is read from now on stays as it is.
+  // Stop compaction, so that the records no longer change.
   await client.configure('compacted', { 'min.cleanable.dirty.ratio': '1' });
   for (const [index, groupId] of storedGroups.entries()) {
     const partitions = [{ partitionIndex: 0, committedOffset: BigInt(index + 7), committedMetadata: '' }];
@@ -83,7 +83,7 @@ async function fill(node: Millrace): Promise<void> {
         topics: { partitions: { errorCode: number }[] }[];
       };
       if (response.topics[0]!.partitions[0]!.errorCode === 0) return true;
-      // Asking for the coordinator makes the topic of the offsets.
+      // FindCoordinator creates the offsets topic.
       await wire.call(apiKey.FindCoordinator, 4, { keyType: 0, coordinatorKeys: [groupId] });
       return false;
     }, `${groupId} commits`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeFailure, runSeeds, type SeedKind } from './run-seeds.ts';
 
-/** Fails with the command that shows the first failure again; says how often each fault and rare path was met. */
+/** Runs the seeds and reports how often each fault and rare path was hit. A failure includes a command to replay it. */
 export async function assertSeedsHold(
   t: { diagnostic(message: string): void },
   seeds: Iterable<number>,

@@ -1,4 +1,4 @@
-/** What happened how often, by name. Every name that a run may see is listed: one that is never seen is found out. */
+/** The names of all events that a run counts. Listing them up front reveals those that never occur. */
 export const rarePaths = [
   'election',
   'pre-vote refused',
@@ -28,7 +28,7 @@ export const rarePaths = [
   'controllers that are no brokers',
 ] as const;
 
-/** What only whole brokers show. */
+/** Events that occur only with complete brokers. */
 export const dataPaths = [
   'produce acknowledged',
   'produce without a response',
@@ -44,7 +44,7 @@ export const dataPaths = [
   'a replica is truncated',
 ] as const;
 
-/** What only seeds with consumer groups show. */
+/** Events that occur only in seeds with consumer groups. */
 export const groupPaths = [
   'a coordinator has read its groups',
   'a coordinator moves while a group is rebalanced',
@@ -82,7 +82,7 @@ export class Coverage {
     for (const [name, times] of other.#counts) this.count(name, times);
   }
 
-  /** Those of `names` that were never seen. */
+  /** Returns the names that never occurred. */
   missing(names: readonly string[]): string[] {
     return names.filter((name) => this.of(name) === 0);
   }

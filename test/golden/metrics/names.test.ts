@@ -6,12 +6,12 @@ import { metricDefinitions } from '#engine/metrics/catalog.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { askForMBeans, exportedMetrics, mbeansFile } from './apache-mbeans.ts';
 
-/** Boards and alerts are built on these. A line may be added; one that goes or changes breaks them. */
+/** Dashboards and alerts depend on these names. Adding a line is safe, but removing or changing one breaks them. */
 const golden = readFileSync(join(import.meta.dirname, 'names.txt'), 'utf8')
   .trim()
   .split('\n');
 
-test('names, types and labels of metrics are those that boards are built on', () => {
+test('metric names, types and labels stay stable for dashboards', () => {
   const ours = metricDefinitions.map(({ name, type, labels }) =>
     `${type === 'info' ? `${name}_info` : name} ${type} ${labels.join(',')}`.trim(),
   );
@@ -24,10 +24,10 @@ test('names, types and labels of metrics are those that boards are built on', ()
   assert.equal(new Set(golden.map((line) => line.split(' ')[0])).size, golden.length);
 });
 
-test('names and labels are written as Prometheus wants them', () => {
+test('metric names and labels follow Prometheus conventions', () => {
   for (const { name, type, labels, help } of metricDefinitions) {
     assert.match(name, /^(kafka|burrow|millrace|process)_[a-z0-9_]+$/);
-    // Burrow has a gauge with this ending.
+    // Burrow has a gauge whose name ends in `_total`.
     if (!name.startsWith('burrow_')) assert.equal(name.endsWith('_total'), type === 'counter', name);
     for (const label of labels) assert.match(label, /^[a-z][a-zA-Z_]*$/);
     for (const reserved of ['le', 'quantile']) assert.ok(!labels.includes(reserved), name);
@@ -35,23 +35,23 @@ test('names and labels are written as Prometheus wants them', () => {
   }
 });
 
-/** Labels that the exporter's rules add, or that Apache Kafka has only where something has failed. */
+/** Labels that the exporter's rules add, or that Apache Kafka only has after a failure. */
 const otherLabels: Readonly<Record<string, string>> = {
   kafka_server_raft_metrics_current_state_info: 'state',
   kafka_server_brokertopicmetrics_failedproducerequests_total: 'topic',
   kafka_server_brokertopicmetrics_failedfetchrequests_total: 'topic',
 };
 
-/** Those that Apache Kafka has only once a replica was throttled. */
+/** Metrics that Apache Kafka only registers once a replica has been throttled. */
 const onceThrottled: ReadonlySet<string> = new Set([
   'kafka_server_followerreplication_byte_rate',
   'kafka_server_leaderreplication_byte_rate',
 ]);
 
-/** Those that it has only with a plug-in for tiered storage. */
+/** Metrics that Apache Kafka only registers with a tiered storage plugin. */
 const onceTiered = /^kafka_server_brokertopicmetrics_(build)?remote/;
 
-test("every metric with Kafka's name is one that a node of Apache Kafka has, with its labels", () => {
+test('every Kafka-named metric exists in Apache Kafka with the same labels', () => {
   const theirs = exportedMetrics();
   assert.ok(theirs.size > 300);
   const ours = metricDefinitions.filter(
@@ -66,9 +66,9 @@ test("every metric with Kafka's name is one that a node of Apache Kafka has, wit
   }
 });
 
-test('the golden file of MBeans is what a node of Apache Kafka has', async (t) => {
+test('the golden file of MBeans matches a running Apache Kafka node', async (t) => {
   if (!requireApacheKafka(t)) return;
-  // Some are made or forgotten with time: those that we go by are there in any case.
+  // Some MBeans come and go, but the ones that we rely on are always present.
   const now = new Set((await askForMBeans()).split('\n'));
   const gone = readFileSync(mbeansFile, 'utf8')
     .split('\n')

@@ -3,7 +3,7 @@ import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** A fetch says that all below its offset is durable: it is there after any crash. */
+/** A fetch acknowledges that everything below its offset is durable, so those records must survive any crash. */
 export class AcknowledgedSurvives implements Checker {
   readonly #acknowledged = new Map<number, Offset>();
 

@@ -14,9 +14,9 @@ import { OneVoteAnEpoch } from './one-vote-an-epoch.ts';
 import { RestartsKeepTheirPlace } from './restarts-keep-their-place.ts';
 import { WatermarksRise } from './watermarks-rise.ts';
 
-/** Every invariant of a run. All are told all that is seen. */
+/** Holds all invariant checkers of a run, and passes every event to them. */
 export class Checkers {
-  /** Off in runs of hours, whose whole history would not fit. */
+  /** Disabled in runs that last hours, whose history would not fit in memory. */
   isOn = true;
   readonly logs = new LogsMatch();
   readonly leaders = new OneLeaderAnEpoch();
@@ -38,7 +38,7 @@ export class Checkers {
     new RestartsKeepTheirPlace(),
   ];
 
-  /** Tells each checker that wants to know. */
+  /** Passes an event to each checker. */
   tell(how: (checker: Checker) => void): void {
     if (this.isOn) for (const checker of this.all) how(checker);
   }

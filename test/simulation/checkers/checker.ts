@@ -4,15 +4,15 @@ import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import type { LogShadow, ShadowEntry } from '../cluster/log-shadow.ts';
 import type { Assignment, CommitOutcome, GroupCommit, GroupMember, OffsetsRead, Synced } from './group-events.ts';
 
-/** One life of one node, as checkers see it. */
+/** One incarnation of a node, as the checkers see it. */
 export interface Observed {
   readonly nodeId: number;
-  /** Counts the node's lives. */
+  /** Increases with each restart. */
   readonly life: number;
   readonly shadow: LogShadow;
 }
 
-/** An invariant. Each looks at what it needs of what is seen, and throws InvariantViolated. */
+/** An invariant checker. It handles only the events that it needs, and throws InvariantViolated. */
 export interface Checker {
   /** The metadata log is open again after a restart, and Raft is about to begin in `epoch`. */
   opened?(node: Observed, epoch: LeaderEpoch): void;
@@ -20,22 +20,22 @@ export interface Checker {
   epoch?(node: Observed, epoch: LeaderEpoch): void;
   /** The node leads `epoch`, whether or not it may write yet. */
   leads?(node: Observed, epoch: LeaderEpoch): void;
-  /** A message leaves the node: others may rest on it. */
+  /** The node has sent a message, which other nodes may now rely on. */
   sent?(node: Observed, message: RaftRequest | RaftResponse): void;
-  /** The same for a response, with what was asked. */
+  /** Like `sent`, for a response together with its request. */
   onResponse?(node: Observed, request: RaftRequest, response: RaftResponse): void;
   appended?(node: Observed, entries: readonly ShadowEntry[]): void;
-  /** These are gone from the log's end, as the leader of `inEpoch` has it. */
+  /** The entries were truncated to match the leader of `inEpoch`. */
   truncated?(node: Observed, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void;
-  /** The node's high watermark moves, in `epoch`; -1 is where it begins. */
+  /** The node's high watermark has changed in `epoch`. Its initial value is -1. */
   highWatermark?(node: Observed, from: Offset, to: Offset, epoch: LeaderEpoch): void;
-  /** The node's committed image moved. */
+  /** The node's committed image has advanced. */
   image?(node: Observed, image: MetadataImage): void;
-  /** The leader of a generation is about to say who has what. */
+  /** The group leader is about to send a generation's assignment. */
   assigned?(by: GroupMember, assignment: Assignment): void;
   /** A member of a group has its assignment. */
   synced?(synced: Synced): void;
-  /** A member of the consumer protocol has these partitions from now on, and no others. */
+  /** A consumer protocol member now owns exactly these partitions. */
   owned?(member: GroupMember, partitions: readonly number[], atMs: number): void;
   /** A static member of the consumer protocol asks to join. */
   joins?(member: GroupMember, atMs: number): void;

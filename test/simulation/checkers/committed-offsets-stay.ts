@@ -3,14 +3,14 @@ import type { CommitOutcome, GroupCommit, OffsetsRead } from './group-events.ts'
 
 interface Known {
   readonly sentMs: number;
-  /** When it was first known to be committed. */
+  /** When the offset was first known to be committed. */
   committedMs: number;
   isRefused: boolean;
 }
 
 const invariant = 'committed offsets stay';
 
-/** What is read is the last offset that was acknowledged, or a later one: none is lost, none comes back. */
+/** A fetched offset is the last acknowledged commit or a later one, so commits are neither lost nor rolled back. */
 export class CommittedOffsetsStay implements Checker {
   readonly #partitions = new Map<string, Map<number, Known>>();
 

@@ -9,7 +9,9 @@ const invariant = 'what is committed stays';
  */
 export class CommittedStays implements Checker {
   readonly #history = new Map<Offset, number>([[0, 0]]);
-  /** In the order in which they were first seen to be committed, with the epoch in which that was. */
+  /**
+   * The committed batches in the order in which their commits were first observed, each with the epoch at that time.
+   */
   readonly #committed: { readonly endOffset: Offset; readonly chain: number; readonly inEpoch: LeaderEpoch }[] = [];
   end: Offset = 0;
 
@@ -27,7 +29,7 @@ export class CommittedStays implements Checker {
     }
   }
 
-  /** A follower of the leader of an earlier epoch may truncate what a later one commits: nobody counted on it. */
+  /** A follower of an earlier epoch's leader may truncate batches that a later leader commits without counting it. */
   truncated(node: Observed, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void {
     for (const { endOffset, epoch, chain } of entries) {
       if (this.#history.get(endOffset) !== chain) continue;
@@ -37,7 +39,7 @@ export class CommittedStays implements Checker {
     }
   }
 
-  /** A leader has all that was committed in epochs before its own. One that comes too late may lack what followed. */
+  /** A leader has everything that was committed in earlier epochs. A stale leader may lack later commits. */
   leads(node: Observed, epoch: LeaderEpoch): void {
     const last = this.#committed.findLast(({ inEpoch }) => inEpoch < epoch);
     if (last === undefined || node.shadow.endingAt(last.endOffset)?.chain === last.chain) return;

@@ -2,7 +2,7 @@ import type { LeaderEpoch } from '../../../engine/base/brands.ts';
 import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** A node's epoch never goes back while it lives, nor behind what it told others in an earlier life. */
+/** A node's epoch never decreases while it runs, and never falls below an epoch that it sent before a restart. */
 export class EpochsRise implements Checker {
   readonly #now = new Map<string, LeaderEpoch>();
   readonly #told = new Map<number, LeaderEpoch>();

@@ -1,10 +1,10 @@
 import { type Checker, InvariantViolated } from './checker.ts';
 import type { CommitOutcome, GroupCommit, Synced } from './group-events.ts';
 
-/** Who was left behind by a newer generation, or replaced by another process of its instance, commits nothing any more. */
+/** A member that was fenced by a newer generation, or by another process with its instance ID, can no longer commit. */
 export class FencedMembersStayOut implements Checker {
   readonly #newest = new Map<string, number>();
-  /** Members that had their assignment, by instance. */
+  /** The members that have received an assignment, by instance ID. */
   readonly #instances = new Map<string, Map<string, Synced>>();
   readonly #late = new Map<GroupCommit, string>();
 

@@ -1,4 +1,4 @@
-/** A member of a group at one moment, as it knows itself. */
+/** A group member's own view of its identity at one moment. */
 export interface GroupMember {
   readonly groupId: string;
   readonly memberId: string;
@@ -6,44 +6,44 @@ export interface GroupMember {
   readonly generation: number;
 }
 
-/** What a leader made of its generation: `serial` tells it from all others. */
+/** A group leader's assignment for one generation, uniquely identified by `serial`. */
 export interface Assignment {
   readonly serial: number;
   readonly leaderId: string;
-  /** By member: its instance id, or the id that it was given. */
+  /** Keyed by the member's instance ID, or otherwise by its member ID. */
   readonly partitions: ReadonlyMap<string, readonly number[]>;
 }
 
-/** A member has its assignment, of a coordinator that was one all the while. */
+/** A member has received its assignment from a broker that was the coordinator throughout. */
 export interface Synced {
   readonly member: GroupMember;
-  /** Whom it was told to follow. */
+  /** The group leader according to the JoinGroup response. */
   readonly leaderId: string;
   readonly serial: number;
   readonly partitions: readonly number[];
-  /** When the member asked to join with its id for the first time, and when it was told that it had. */
+  /** When the member first sent JoinGroup with its member ID, and when it received the response. */
   readonly joinSentMs: number;
   readonly joinedMs: number;
 }
 
-/** Offsets on their way, by partition. Every offset is committed once, so that it tells who did. */
+/** An in-flight commit, with offsets by partition. Each offset is committed only once, so it identifies its commit. */
 export interface GroupCommit {
   readonly member: GroupMember;
   readonly offsets: ReadonlyMap<number, number>;
   readonly sentMs: number;
 }
 
-/** `maybe`: it may be done yet, or have been done. */
+/** `maybe` means that the commit may have been applied, or may be applied later. */
 export type CommitOutcome = 'acknowledged' | 'refused' | 'maybe';
 
-/** What a coordinator, that was one all the while, says is committed; -1 for nothing. */
+/** Committed offsets (-1 for none), fetched from a broker that was the coordinator throughout. */
 export interface OffsetsRead {
   readonly groupId: string;
   readonly offsets: ReadonlyMap<number, number>;
   readonly sentMs: number;
 }
 
-/** Who a member is over all of its lives where it has an instance id. */
+/** Returns a member's identity, which is stable across restarts if it has an instance ID. */
 export function lastingNameOf({ memberId, instanceId }: Pick<GroupMember, 'memberId' | 'instanceId'>): string {
   return instanceId ?? memberId;
 }

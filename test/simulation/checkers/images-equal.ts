@@ -3,10 +3,10 @@ import type { MetadataImage } from '../../../engine/metadata/image/metadata-imag
 import { dumpCommitted } from '../../support/worlds/dump-image.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** Images are compared at every so manieth offset, and at the end: to write one out takes its time. */
+/** Serializing an image is slow, so images are only compared at every nth offset and at the end. */
 const comparedOneIn = 6;
 
-/** Two nodes whose images are at one offset have one image, whether they replayed the log or took a snapshot. */
+/** Images at the same offset are equal on all nodes, whether they replayed the log or loaded a snapshot. */
 export class ImagesEqual implements Checker {
   readonly #sums = new Map<number, { readonly sum: string; readonly by: string; readonly image: string }>();
 

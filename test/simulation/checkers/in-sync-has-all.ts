@@ -4,8 +4,8 @@ import { dataTopic } from '../workload/records.ts';
 import { InvariantViolated } from './checker.ts';
 
 /**
- * Records up to `endOffset` were acknowledged with acks=all: every follower in the newest ISR has them, awake or asleep.
- * A process that has not registered yet is not the one that the ISR names.
+ * Checks that every follower in the latest ISR, awake or asleep, has the acks=all records up to `endOffset`. A process
+ * that has not registered yet is exempt, because the ISR refers to its predecessor.
  */
 export function checkInSync(cluster: Cluster, index: number, endOffset: number): void {
   const state = cluster.world.partitions.newest(index);

@@ -9,7 +9,7 @@ interface Seen {
 
 const invariant = 'partitions make sense';
 
-/** In every image: who is in sync is a replica, who leads is in sync, and the epochs of a partition never go back. */
+/** In every image, the ISR is a subset of the replicas and contains the leader, and partition epochs never decrease. */
 export class IsrWithinReplicas implements Checker {
   readonly #seen = new Map<string, Seen>();
 

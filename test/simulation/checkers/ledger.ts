@@ -3,7 +3,7 @@ import { InvariantViolated } from './checker.ts';
 /** `maybe`: the commit was sent, but no response shows its outcome. */
 export type Outcome = 'open' | 'committed' | 'aborted' | 'maybe';
 
-/** A client has got its producer id and epoch, so earlier holders of the transactional id are fenced. */
+/** A client has received its producer ID and epoch, so earlier holders of the transactional ID are fenced. */
 export interface Begun {
   readonly transactionalId: string;
   readonly sentMs: number;
@@ -13,7 +13,7 @@ export interface Begun {
 interface Written {
   readonly partition: number;
   readonly value: string;
-  /** -1 until it is acknowledged. */
+  /** -1 until the record is acknowledged. */
   offset: number;
 }
 
@@ -21,10 +21,7 @@ interface Written {
 export interface Attempt {
   readonly serial: number;
   readonly by: Begun;
-  /**
-   * The number that it reads from its input, which is also the committed offset; null for a transaction that only
-   * writes.
-   */
+  /** The number that the transaction consumes, which is also the committed offset. Null if it only produces. */
   readonly input: number | null;
   readonly records: Written[];
   commitSentMs: number;
@@ -35,11 +32,11 @@ export interface Attempt {
 export type View = readonly ReadonlyMap<number, string>[];
 
 export interface FinalViews {
-  /** The view of a new reader of committed records, and of one that begins somewhere in between. */
+  /** The views of a new read_committed consumer, and of one that starts in the middle of the log. */
   readonly committed: View;
   readonly committedFrom: { readonly offsets: readonly number[]; readonly view: View };
   readonly uncommitted: View;
-  /** The view of a reader of committed records during the run, and the offsets that it reached. */
+  /** The view of a read_committed consumer during the run, and the offsets that it reached. */
   readonly online: { readonly ends: readonly number[]; readonly view: View };
   /** For each transactional id, the committed offset of its input. */
   readonly inputs: ReadonlyMap<string, number>;
@@ -69,7 +66,7 @@ export class Ledger {
     return attempt;
   }
 
-  /** Makes new values, which contain their origin. */
+  /** Generates new values that identify their transaction. */
   write({ serial, records }: Attempt, partition: number, count: number): Written[] {
     const added = Array.from({ length: count }, (_, index): Written => {
       return { partition, value: `${serial}/${records.length + index}`, offset: -1 };
@@ -89,7 +86,7 @@ export class Ledger {
     }
   }
 
-  /** A reader of committed records got this value. */
+  /** Called when a read_committed consumer receives a value. */
   readCommitted(partition: number, offset: number, value: string): void {
     const attempt = this.#attempts[Number(value.split('/')[0])];
     const where = `${value} at ${offset} of ${partition}`;
@@ -99,7 +96,7 @@ export class Ledger {
     }
   }
 
-  /** The final checks, when nothing more happens. */
+  /** Runs the final checks once the cluster is idle. */
   check(views: FinalViews): void {
     for (const [name, view] of Object.entries({ committed: views.committed, uncommitted: views.uncommitted })) {
       checkOnce(view, `to a reader of ${name} records`);
@@ -160,7 +157,7 @@ function checkOnce(view: View, to: string): void {
   }
 }
 
-/** Whether a reader of committed records got any record of the transaction. */
+/** Whether a read_committed consumer received any record of the transaction. */
 function isVisible({ records }: Attempt, view: View): boolean {
   return records.some(({ partition, offset, value }) => view[partition]!.get(offset) === value);
 }

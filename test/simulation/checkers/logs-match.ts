@@ -1,11 +1,11 @@
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** Log matching: two logs that have a batch of one epoch at one offset are equal up to there. */
+/** Log matching: if two logs have a batch with the same epoch and offset, they are identical up to that batch. */
 export class LogsMatch implements Checker {
   readonly #chains = new Map<string, number>([['0@0', 0]]);
 
-  /** The sum of what ends there, as whoever wrote it had it. */
+  /** Returns the cumulative checksum at this end offset and epoch, as recorded by the original writer. */
   chainAt(endOffset: number, epoch: number): number | undefined {
     return this.#chains.get(`${endOffset}@${epoch}`);
   }

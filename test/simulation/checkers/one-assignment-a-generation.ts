@@ -3,7 +3,7 @@ import { type Assignment, type GroupMember, lastingNameOf, type Synced } from '.
 
 const invariant = 'one assignment a generation';
 
-/** All members of a generation have what one leader assigned to them in it, and no member goes back to an earlier one. */
+/** All members of a generation get their assignment from the same leader, and none returns to an earlier generation. */
 export class OneAssignmentAGeneration implements Checker {
   readonly #assigned = new Map<string, { readonly by: GroupMember; readonly assignment: Assignment }>();
   readonly #ofGeneration = new Map<string, number>();
@@ -40,7 +40,7 @@ export class OneAssignmentAGeneration implements Checker {
   }
 }
 
-/** A static member that restarted leads on: only the uuid at the end is another. */
+/** A restarted static member remains the leader. Only the UUID at the end of its member ID changes. */
 function instanceOf(memberId: string): string {
   return memberId.slice(0, -uuidLength);
 }

@@ -1,7 +1,7 @@
 import type { LeaderEpoch } from '../../../engine/base/brands.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** Nobody leads an epoch that another led, nor one that it led in an earlier life. */
+/** Each epoch has at most one leader, which cannot lead that epoch again after a restart. */
 export class OneLeaderAnEpoch implements Checker {
   readonly #leaders = new Map<LeaderEpoch, string>();
 

@@ -2,8 +2,8 @@ import { type Checker, InvariantViolated } from './checker.ts';
 import type { CommitOutcome, GroupCommit, GroupMember } from './group-events.ts';
 
 /**
- * In the consumer protocol, a member gets a partition when its earlier owner has given it up, or has left the group.
- * The earlier owner then commits nothing more for it.
+ * In the consumer protocol, a member is only assigned a partition after its previous owner has revoked it or left the
+ * group. The previous owner can then no longer commit offsets for it.
  */
 export class OneOwnerAPartition implements Checker {
   readonly #owners = new Map<string, GroupMember>();
@@ -17,7 +17,7 @@ export class OneOwnerAPartition implements Checker {
     for (const partition of partitions) {
       const name = `${member.groupId}/${partition}`;
       const other = this.#owners.get(name);
-      // A member may hear late, or from an old coordinator, of a partition that has had a new owner since.
+      // A delayed response or a stale coordinator may assign a partition that already has a newer owner.
       if (other === undefined || other.generation <= member.generation) this.#owners.set(name, member);
     }
   }

@@ -1,7 +1,7 @@
 import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** A node gives one vote an epoch, whatever it forgot in between. */
+/** A node casts at most one vote per epoch, even across restarts. */
 export class OneVoteAnEpoch implements Checker {
   readonly #votes = new Map<string, number>();
 
@@ -11,7 +11,7 @@ export class OneVoteAnEpoch implements Checker {
   }
 
   sent(node: Observed, message: RaftRequest | RaftResponse): void {
-    // Who stands has voted for itself.
+    // A candidate has voted for itself.
     if (message.kind === 'vote' && 'candidate' in message && !message.preVote) {
       this.#vote(node, message.epoch, node.nodeId);
     }

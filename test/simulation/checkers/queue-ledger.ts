@@ -6,32 +6,32 @@ export const lockMs = 1_000;
 /** A node's clock runs at most twice as fast as it should. */
 const surelyLockedMs = lockMs / 2;
 
-/** One record in one response to one member. */
+/** One delivery of a record to a member. */
 export interface Lock {
   readonly partition: number;
   readonly offset: number;
   readonly count: number;
   readonly memberId: string;
   readonly sentMs: number;
-  /** Names the leadership that gave it; null if that was old or changed during the fetch. */
+  /** Identifies the leadership that granted the lock. Null if the leader was stale or changed during the fetch. */
   readonly term: string | null;
-  /** Its member has neither acknowledged it nor given up its session. */
+  /** Whether the member has neither acknowledged the record nor closed its session. */
   isHeld: boolean;
-  /** Another member got the record meanwhile. That is wrong if the session of this one turns out to have lasted. */
+  /** Another member acquired the record meanwhile, which is a violation if the holder's session was still alive. */
   rival?: { readonly memberId: string; readonly atMs: number };
 }
 
 interface Known {
   lock?: Lock;
-  /** When an acknowledgement that ends it was confirmed. */
+  /** When a final acknowledgement of the record was confirmed. */
   finishedMs: number;
   /** The deliveries whose release was confirmed. */
   readonly released: { readonly count: number; readonly atMs: number }[];
-  /** A member has sent its acceptance, or its dead letter is written. */
+  /** Whether a member has sent an accept for the record, or it was written to the dead-letter topic. */
   isHandled: boolean;
 }
 
-/** What the members of a share group were given and told, and what follows from that. */
+/** Records and checks the deliveries and acknowledgements of a share group. */
 export class QueueLedger {
   /** Whether brokers have several shards. */
   hasShards = false;
@@ -42,14 +42,14 @@ export class QueueLedger {
     const { count, sentMs, term, memberId } = lock;
     const name = `${nameOf(lock)} is delivered to ${memberId} with count ${count}`;
     if (count > deliveryLimit) throw new InvariantViolated('no delivery beyond the limit', name);
-    // A leader that does not know yet that it is deposed hands out what it has in memory.
+    // A stale leader that has not learned of its replacement still delivers from its in-memory state.
     if (term === null) return;
     if (known.finishedMs < sentMs) throw new InvariantViolated('a finished record stays finished', name);
     if (known.released.some((release) => release.atMs < sentMs && release.count >= count)) {
       throw new InvariantViolated('a failed delivery stays counted', name);
     }
     const before = known.lock;
-    // A response that has waited for another shard can bring an earlier delivery, whose lock has expired meanwhile.
+    // A response that waited for another shard can carry an earlier delivery whose lock has since expired.
     if (this.hasShards && before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
     if (before?.isHeld && before.term === term && nowMs < before.sentMs + surelyLockedMs) {
       before.rival ??= { memberId, atMs: nowMs };

@@ -17,8 +17,8 @@ interface Batch {
 }
 
 /**
- * When all is quiet: every replica has every acknowledged record, its log is the others' byte for byte and without a hole,
- * and it knows the same of producers.
+ * Checks that, once the cluster is idle, every replica has all acknowledged records, a byte-identical log without gaps,
+ * and the same producer state.
  */
 export function checkReplicas(cluster: Cluster, ends: readonly number[]): void {
   for (const [index, end] of ends.entries()) {
@@ -56,7 +56,7 @@ function checkDense(index: number, { id, batches }: ReplicaLog): void {
   }
 }
 
-/** Whether the replicas of each partition end at the same offset: a time-out may still abort a transaction. */
+/** Whether the replicas of each partition have the same end offset. A timeout may still abort a transaction. */
 export function areReplicasEven(cluster: Cluster): boolean {
   const ends = new Map<number, number>();
   return cluster.nodes.every(({ id, data }) =>
@@ -70,7 +70,7 @@ export function areReplicasEven(cluster: Cluster): boolean {
   );
 }
 
-/** A leader that knows less of a producer than the one before refuses its next batch, or takes one twice. */
+/** A new leader with incomplete producer state would reject a producer's next batch, or accept a duplicate. */
 function compareProducers(cluster: Cluster, index: number): void {
   let first: { readonly id: number; readonly batches: string } | undefined;
   const replicas = cluster.nodes.flatMap(({ id, data }) => {

@@ -1,7 +1,7 @@
 import { type Checker, InvariantViolated } from './checker.ts';
 import type { GroupMember } from './group-events.ts';
 
-/** A request to join may arrive this much later than it was sent. */
+/** The maximum delivery delay of a join request. */
 const longestWayMs = 10_000;
 
 interface Absent {
@@ -11,8 +11,8 @@ interface Absent {
 }
 
 /**
- * A static member that leaves for a restart keeps its partitions until its session ends, even if the coordinator had
- * just told it to give others up.
+ * A static member that leaves for a restart keeps its partitions until its session expires, even if the coordinator had
+ * just asked it to revoke other partitions.
  */
 export class RestartsKeepTheirPlace implements Checker {
   readonly #absent = new Map<string, Absent>();
@@ -29,14 +29,14 @@ export class RestartsKeepTheirPlace implements Checker {
   restarts(member: GroupMember, partitions: readonly number[], atMs: number, untilMs: number): void {
     const name = nameOf(member);
     const others = [...(this.#joins.get(name) ?? [])].filter(([memberId]) => memberId !== member.memberId);
-    // Another process of the instance may take the place before anyone hears of it.
+    // Another process with the same instance ID may replace the member before the checker sees its response.
     if (others.some(([, joinedMs]) => joinedMs + longestWayMs > atMs)) return;
     this.#absent.set(name, { member, partitions, untilMs });
   }
 
   owned(member: GroupMember, partitions: readonly number[], atMs: number): void {
     for (const { member: other, partitions: kept, untilMs } of this.#absent.values()) {
-      // The member may hear late of what it had before.
+      // A member may receive an earlier assignment late.
       if (other.groupId !== member.groupId || member.generation <= other.generation || atMs > untilMs) continue;
       const taken = kept.filter((partition) => partitions.includes(partition));
       if (taken.length === 0) continue;

@@ -1,7 +1,7 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
 
-/** A node's high watermark never goes back while it lives, and never beyond its log. */
+/** While a node runs, its high watermark never decreases and never exceeds its log end offset. */
 export class WatermarksRise implements Checker {
   highWatermark(node: Observed, from: Offset, to: Offset): void {
     if (to < from) throw new InvariantViolated('watermarks rise', `${nameOf(node)} goes from ${from} to ${to}`);

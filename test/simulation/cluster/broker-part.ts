@@ -25,7 +25,7 @@ export interface BrokerEnvironment {
   readonly failed: (error: unknown) => void;
 }
 
-/** The broker's side of a node. */
+/** The broker role of a node. */
 export class BrokerPart {
   readonly registration: BrokerRegistration;
   isUnfenced = false;

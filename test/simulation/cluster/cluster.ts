@@ -17,7 +17,7 @@ export class Cluster {
   readonly world: World;
   readonly network: Network;
   readonly nodes: readonly SimulatedNode[];
-  /** Has a client ask for a change now. */
+  /** Triggers an immediate metadata change from a client. */
   nudge: () => void = () => {};
 
   constructor(setup: Setup, world: World) {
@@ -79,7 +79,7 @@ export class Cluster {
     this.world.handoffs?.look();
   }
 
-  /** Everything that was broken is repaired. */
+  /** Clears all faults. */
   heal(): void {
     this.network.lossOneIn = 0;
     this.network.healAll();
@@ -87,7 +87,7 @@ export class Cluster {
       node.time.rate = 1;
       node.disk.heal();
       if (node.life?.isPaused === true) node.life.resume();
-      // A broker ends when its only log directory is offline.
+      // A broker exits when its only log directory is offline.
       if (node.data?.hasFailedLogs === true) node.kill();
       node.start();
     }
@@ -107,7 +107,7 @@ export class Cluster {
     return image !== undefined && topicOf(image) !== undefined;
   }
 
-  /** The data topic exists, and the topics of groups and transactions if they are used, with all replicas in sync. */
+  /** Whether the data topic and any internal topics in use exist, with all replicas in sync. */
   get isReplicated(): boolean {
     const image = this.leadersImage;
     const isThere = (name: string): boolean => image !== undefined && topicOf(image, name) !== undefined;
@@ -126,7 +126,7 @@ export class Cluster {
     return true;
   }
 
-  /** The topic's replicas are in sync, and every broker that the controllers know is the one that runs. */
+  /** Whether all replicas are in sync, and every broker registration belongs to the running process. */
   get isSettled(): boolean {
     const brokers = this.leadersImage?.committed.brokers;
     if (brokers === undefined || !this.isReplicated) return false;
@@ -136,7 +136,7 @@ export class Cluster {
     });
   }
 
-  /** One leads, everybody has all of its log, brokers take part and controllers that are none are known. */
+  /** Whether there is a leader, all nodes have its log, brokers are unfenced and dedicated controllers registered. */
   get isWhole(): boolean {
     if (this.hasData && !this.isReplicated) return false;
     const leader = this.leader?.quorum;

@@ -18,7 +18,7 @@ export interface ControllerEnvironment {
   readonly ask: Ask;
 }
 
-/** What a node that is a controller and no broker has in a broker's place. */
+/** The counterpart of BrokerPart for a dedicated controller. */
 export class ControllerPart {
   isRegistered = false;
   readonly #nodeId: number;
@@ -40,7 +40,7 @@ export class ControllerPart {
   }
 
   imageChanged({ committed }: MetadataImage): void {
-    // Before the first records there is no release that knows of controllers.
+    // Until the bootstrap records are committed, no metadata version supports controller registration.
     if (!hasControllerRegistration(committed.features.get(metadataVersionFeature) ?? 0)) return;
     const own = committed.controllers.get(this.#nodeId);
     this.isRegistered = own?.incarnationId === this.#incarnationId;

@@ -1,7 +1,7 @@
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 import { topicOf } from '../workload/records.ts';
 
-/** Who leads a partition, from which epoch on. */
+/** A partition's leader, and the epoch in which it took over. */
 interface Leader {
   readonly leader: number;
   readonly leaderEpoch: number;
@@ -10,8 +10,8 @@ interface Leader {
 const nobody: Leader = { leader: -1, leaderEpoch: -1 };
 
 /**
- * The leaders of a topic's partitions as the newest committed metadata has them. Brokers know of it later: one that
- * does not know yet that it is none any more responds from its memory what may be old, as Apache Kafka's do.
+ * Tracks a topic's partition leaders in the latest committed metadata. Brokers learn of changes later, so as in Apache
+ * Kafka, a former leader may still respond with stale in-memory state.
  */
 export class LeaderMonitor {
   readonly #topic: string;
@@ -21,7 +21,7 @@ export class LeaderMonitor {
     this.#topic = topic;
   }
 
-  /** @param image of whoever leads the quorum, which may be behind what the leader before had committed. */
+  /** @param image the quorum leader's image, which may lag behind what the previous leader committed. */
   look(image: MetadataImage): void {
     const topic = topicOf(image, this.#topic);
     const block = topic === undefined ? undefined : image.committed.partitions(topic);
@@ -31,7 +31,7 @@ export class LeaderMonitor {
     }
   }
 
-  /** Partitions of the topic; 0 while there is none. */
+  /** The topic's partition count, or 0 until it exists. */
   get count(): number {
     return this.#newest.length;
   }

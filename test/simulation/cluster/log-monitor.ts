@@ -13,7 +13,7 @@ import type { QuorumPart } from './quorum-part.ts';
 
 const readBytes = 1 << 20;
 
-/** Follows one life of a node's metadata log, and tells the checkers. */
+/** Observes the metadata log of one incarnation of a node, and reports to the checkers. */
 export class LogMonitor implements LogObserver, MetadataListener {
   readonly isInTransaction = false;
   readonly #world: World;
@@ -36,7 +36,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
     this.#start = quorum.storage.log.startOffset();
   }
 
-  /** Looks through what the log holds after a start. */
+  /** Scans the log after a start. */
   async open(): Promise<void> {
     const { storage, log, driver } = this.#quorum;
     const { shadow } = this.#node;
@@ -64,11 +64,11 @@ export class LogMonitor implements LogObserver, MetadataListener {
     this.#node.shadow.begin(offset, epoch, chain);
   }
 
-  // What is done to the log
+  // LogObserver
 
   appended(bytes: Uint8Array): void {
     const entries = this.#node.shadow.append(bytes);
-    // What a leader writes may be forgotten, and its epoch with it, until it is durable.
+    // A leader's appends, and even its epoch, can be lost until they are durable.
     if (this.#quorum.driver.role !== 'leader') this.#tellAppended(entries);
   }
 
@@ -103,7 +103,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
     });
   }
 
-  /** What a checker throws is not the node's to catch. */
+  /** Prevents the node from catching a checker's exception. */
   #guard(check: () => void): void {
     try {
       check();
@@ -112,7 +112,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
     }
   }
 
-  // What the log tells its listeners
+  // MetadataListener
 
   replay(record: MetadataRecord, offset: Offset): void {
     this.#lastReplayed = offset;
@@ -152,7 +152,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
   }
 
   leaderChanged(_leaderId: NodeId, _epoch: LeaderEpoch): void {
-    // Seen by `look`.
+    // `look` detects this change.
   }
 
   becameLeader(epoch: LeaderEpoch): void {
@@ -170,7 +170,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
     return null;
   }
 
-  /** After each event: what the node shows of itself. */
+  /** Inspects the node's state after each event. */
   look(): void {
     const { driver, storage } = this.#quorum;
     const { coverage, checkers } = this.#world;

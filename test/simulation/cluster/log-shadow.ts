@@ -7,7 +7,7 @@ import {
 import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 
-/** Where a batch ends, and a sum of it and of all before it: two logs with equal sums are equal up to there. */
+/** A batch's offsets and a cumulative checksum. Logs with equal checksums are identical up to that batch. */
 export interface ShadowEntry {
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
@@ -15,7 +15,7 @@ export interface ShadowEntry {
   readonly chain: number;
 }
 
-/** What one replica's log holds, kept beside it. */
+/** An independent record of the batches in one replica's log. */
 export class LogShadow {
   entries: ShadowEntry[] = [];
   #start: ShadowEntry = { baseOffset: 0, endOffset: 0, epoch: 0, chain: 0 };
@@ -28,7 +28,7 @@ export class LogShadow {
     return this.#start.endOffset;
   }
 
-  /** The log begins at `offset`, after what has this sum. */
+  /** Starts the log at `offset`. `chain` is the checksum of everything before it. */
   begin(offset: Offset, epoch: LeaderEpoch, chain: number): void {
     this.#start = { baseOffset: offset, endOffset: offset, epoch, chain };
     this.entries = [];
@@ -53,7 +53,7 @@ export class LogShadow {
     return added;
   }
 
-  /** @returns what is gone. */
+  /** @returns the removed entries. */
   truncate(offset: Offset): ShadowEntry[] {
     const first = this.entries.findIndex((entry) => entry.endOffset > offset);
     return first < 0 ? [] : this.entries.splice(first);

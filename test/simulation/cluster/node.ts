@@ -34,7 +34,7 @@ import { ShardPart } from './shard-part.ts';
 import { controllerPort, WirePart } from './wire-part.ts';
 
 const brokerPort = 9092;
-/** A process that ended by itself is started again after so long. */
+/** The delay before restarting a process that exited by itself. */
 const restartMs = 700;
 /** How long a broker waits for the controller's response. */
 const askTimeoutMs = 2_000;
@@ -45,7 +45,7 @@ function isOfDisk(error: unknown): error is Error {
   return error instanceof DiskError || error instanceof MetadataCorruptError || error instanceof ProtocolError;
 }
 
-/** A machine with a disk and clocks of its own, and the node that runs on it, life after life. */
+/** A machine with its own disk and clocks, and the successive incarnations of the node on it. */
 export class SimulatedNode {
   readonly id: number;
   readonly time: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
@@ -59,11 +59,11 @@ export class SimulatedNode {
   #lastEnd: Offset = 0;
   #previousBrokerEpoch = -1;
   life: ProcessLife | null = null;
-  /** Null until what the disk holds is open, and after the process's end. */
+  /** Null until the storage is open, and after the process has exited. */
   quorum: QuorumPart | null = null;
   broker: BrokerPart | null = null;
   data: ShardPart | null = null;
-  /** Of a controller that is no broker. */
+  /** Only set on a dedicated controller. */
   #controllerPart: ControllerPart | null = null;
   #watch: LogMonitor | null = null;
   observed: (Observed & { readonly shadow: LogShadow }) | null = null;
@@ -86,7 +86,7 @@ export class SimulatedNode {
     return !this.#setup.controllersOnly.includes(this.id);
   }
 
-  /** The controllers know this node, and a broker serves. */
+  /** Whether the node is registered and, if it is a broker, unfenced. */
   get isTakingPart(): boolean {
     return this.isBroker ? this.broker?.isUnfenced === true : this.#controllerPart?.isRegistered === true;
   }
@@ -95,7 +95,7 @@ export class SimulatedNode {
     return this.life?.isAlive === true;
   }
 
-  /** The process, if it can be talked to. */
+  /** The process, if it is accepting requests. */
   get listening(): ProcessLife | null {
     return this.quorum === null ? null : this.life;
   }
@@ -104,7 +104,7 @@ export class SimulatedNode {
     return this.quorum?.driver.isLeader() === true;
   }
 
-  // Life and death
+  // Lifecycle
 
   start(): void {
     if (this.isUp) return;
@@ -204,7 +204,7 @@ export class SimulatedNode {
     if (data === null) this.broker.registration.ready();
   }
 
-  /** As a node does: not before the image holds its registration, and so all that was decided before. */
+  /** Like a real node, waits until the image contains the broker's registration, and thus all earlier decisions. */
   #startData(life: ProcessLife, data: ShardPart | null, quorum: QuorumPart): void {
     const { broker } = this;
     if (broker === null || data === null || data.isPublishing) return;
@@ -291,8 +291,8 @@ export class SimulatedNode {
   }
 
   /**
-   * Only what was done to its disk is a reason for a node to end by itself.
-   * A rejected promise can report the failure of one life after the next has begun.
+   * A node may only exit by itself because of an injected disk fault. A rejected promise can report one incarnation's
+   * failure after the next has started.
    */
   #failed(life: ProcessLife, error: unknown): void {
     if (!isOfDisk(error) || !life.hasFeltDiskFault) {
@@ -306,12 +306,12 @@ export class SimulatedNode {
     if (!this.#world.isCalm) this.#world.scheduler.after(restartMs, () => this.start());
   }
 
-  /** The process is gone; what it wrote is in the page cache, and in time on the disk. */
+  /** Kills the process. Its writes stay in the page cache, and eventually reach the disk. */
   kill(): void {
     if (this.life !== null) this.#end(this.life);
   }
 
-  /** The machine is gone with its page cache, and silent. */
+  /** Cuts the power. The page cache is lost, and the machine stops responding. */
   powerOff(): void {
     this.#network.powerOff(this.id);
     this.kill();
@@ -319,7 +319,7 @@ export class SimulatedNode {
     this.#world.coverage.count('write in doubt at a power failure', inDoubt);
   }
 
-  /** An orderly end. */
+  /** Shuts down cleanly. */
   stop(): void {
     const { life, quorum, broker } = this;
     if (life === null || quorum === null) return;
@@ -352,7 +352,7 @@ export class SimulatedNode {
     if (this.#world.isCalm) this.#world.scheduler.after(restartMs, () => this.start());
   }
 
-  /** After each event. */
+  /** Called after each event. */
   look(): void {
     if (this.quorum !== null) this.#watch?.look();
   }
@@ -398,13 +398,13 @@ export class SimulatedNode {
     if (observed === null) return;
     const { checkers } = this.#world;
     checkers.tell((checker) => checker.sent?.(observed, message));
-    // Whoever says so has made it durable that it leads; before, nobody knows, and it may be forgotten.
+    // Leadership is durable once BeginQuorumEpoch is sent. Before that, no other node knows of it, and it can be lost.
     if (message.kind === 'begin-epoch' && 'voter' in message) {
       checkers.tell((checker) => checker.leads?.(observed, message.epoch));
     }
   }
 
-  /** Without a wire: in the newest version. */
+  /** Sends a request in its latest version, bypassing the wire layer. */
   #ask(
     life: ProcessLife,
     clock: NodeClock,

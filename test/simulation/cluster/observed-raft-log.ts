@@ -4,13 +4,13 @@ import type { OffsetAndEpoch } from '../../../engine/raft/types.ts';
 
 export interface LogObserver {
   appended(bytes: Uint8Array): void;
-  /** All below is durable. */
+  /** Everything below `endOffset` is durable. */
   flushed(endOffset: Offset): void;
   truncated(offset: Offset): void;
   reset(end: OffsetAndEpoch): void;
 }
 
-/** A Raft log whose changes are told, once `observer` is set. */
+/** A Raft log that reports its changes once `observer` is set. */
 export class ObservedRaftLog implements RaftLog {
   readonly #log: RaftLog;
   observer: LogObserver | null = null;

@@ -3,12 +3,12 @@ import type { PartitionState } from '../../../engine/metadata/image/partition-st
 import type { Coverage } from '../coverage.ts';
 import { topicOf, uncleanTopic } from '../workload/records.ts';
 
-/** Counts what becomes of the partitions of both topics, as the newest committed image has it. */
+/** Counts the state changes of both topics' partitions in the latest committed image. */
 export class PartitionMonitor {
   readonly #last = new Map<number, PartitionState>();
   readonly #lastUnclean = new Map<number, PartitionState>();
 
-  /** Of the data topic. */
+  /** Returns the latest state of a partition of the data topic. */
   newest(index: number): PartitionState | undefined {
     return this.#last.get(index);
   }
@@ -28,7 +28,7 @@ export class PartitionMonitor {
   }
 }
 
-/** Each partition that is not as it was, before and now. */
+/** Yields the previous and current state of each partition that has changed. */
 function* changes(
   image: MetadataImage,
   topic: string | undefined,

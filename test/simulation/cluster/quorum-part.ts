@@ -35,12 +35,12 @@ export interface QuorumEnvironment {
   readonly send: NonNullable<RaftDriverOptions['send']>;
   readonly votersChanged: () => void;
   readonly hosts: SilentHosts | undefined;
-  /** The committed image moved. */
+  /** Called when the committed image advances. */
   readonly committed: (changes: ImageChanges) => void;
   readonly failed: (error: unknown) => void;
 }
 
-/** The quorum's side of a node: its metadata log, Raft over it, and the controller that follows it. */
+/** The quorum components of a node: the metadata log, the Raft driver and the controller. */
 export interface QuorumPart {
   readonly storage: RaftStorage;
   readonly log: ObservedRaftLog;
@@ -49,7 +49,7 @@ export interface QuorumPart {
   readonly controller: Controller;
 }
 
-/** Opens what the disk holds. The driver is not started. */
+/** Opens the stored state without starting the driver. */
 export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment): Promise<QuorumPart> {
   const { nodeId, setup, clock, random, logger } = environment;
   const storageEnvironment = { clock, random, checksum, codec: metadataCodec };

@@ -3,20 +3,18 @@ import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { DiskProfile } from '../world/machine-disk.ts';
 import type { NetworkProfile } from '../world/network.ts';
 
-/**
- * What a run is like, drawn again for each seed: small and large quorums, fast and slow disks, large and small files.
- */
+/** The parameters of a run, such as quorum size, disk speed and file sizes. They are drawn from the seed. */
 export interface Setup {
-  /** All that may vote. */
+  /** All potential voters. */
   readonly voters: readonly number[];
-  /** Those of them that do from the start on. */
+  /** The initial voters. */
   readonly firstVoters: readonly number[];
   readonly observers: readonly number[];
-  /** Controllers that are no brokers (`process.roles=controller`). Observers are brokers and no controllers. */
+  /** Dedicated controllers (`process.roles=controller`). Observers are broker-only nodes. */
   readonly controllersOnly: readonly number[];
-  /** Voters stand in the log (KIP-853), not in the configuration. */
+  /** Whether the voter set is stored in the log (KIP-853) rather than in the configuration. */
   readonly dynamicVoters: boolean;
-  /** How often an admin adds or removes one, about; 0: never. */
+  /** The approximate interval at which an admin adds or removes a voter, or 0 for never. */
   readonly changeVotersEveryMs: number;
   readonly network: NetworkProfile;
   readonly disk: DiskProfile;
@@ -24,27 +22,25 @@ export interface Setup {
   readonly snapshotEveryBytes: number;
   readonly retentionBytes: number;
   readonly faultsMs: number;
-  /** 1, or less if faults and pauses of clients are shorter and come sooner. */
+  /** Values below 1 make faults and client pauses shorter and more frequent. */
   readonly timeScale: number;
   readonly changeEveryMs: number;
-  /** Partitions of a topic that is produced to and read; 0: the nodes have no shards. */
+  /** The partition count of the data topic. With 0, the nodes have no shards. */
   readonly dataPartitions: number;
-  /** Partitions of that topic are moved to other leaders, on average so often; 0: not at all. */
+  /** The mean interval between leader changes on the data topic, or 0 for none. */
   readonly moveLeadersEveryMs: number;
-  /** Of one response to a replica of the metadata log. */
+  /** The maximum size of a metadata log fetch response. */
   readonly fetchMaxBytes: number;
   readonly dataSegmentBytes: number;
-  /** Consumer groups that commit offsets of that topic. */
+  /** The number of consumer groups that commit offsets for the data topic. */
   readonly groups: number;
-  /** They are streams groups. */
+  /** Whether the groups are streams groups. */
   readonly areStreams?: boolean;
   /** Partitions of `__consumer_offsets`. */
   readonly groupPartitions: number;
-  /** Brokers make `__consumer_offsets` when they are asked for a coordinator; else it is made small, so that it is compacted. */
+  /** Whether brokers auto-create `__consumer_offsets`. Otherwise it is created small enough for compaction to run. */
   readonly hasOwnOffsetsTopic: boolean;
-  /**
-   * The number of transactional ids, which write to the data topic, and of partitions of the topic that stores them.
-   */
+  /** The number of transactional IDs that write to the data topic, and of `__transaction_state` partitions. */
   readonly transactions: number;
   /** Nodes monitor each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
   readonly hosts?: {
@@ -60,9 +56,9 @@ export interface Setup {
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */
   readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
-  /** A single shard gets the checkpoint files that it asks for, as several shards always do. */
+  /** Whether a single shard's checkpoint requests are written to disk, as they always are with several shards. */
   readonly writesCheckpoints?: boolean;
-  /** Of the brokers. */
+  /** Broker properties. */
   readonly properties: ReadonlyMap<string, string>;
 }
 
@@ -70,7 +66,7 @@ const shortTimeScale = 0.25;
 export const clusterId = 'SimulatedClusterIdAAAA';
 const quorumSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
 
-/** @param withData nodes are whole brokers, three at least. */
+/** @param withData whether to run at least three complete brokers. */
 export function drawSetup(random: SeededRandom, withData: boolean): Setup {
   const size = quorumSizes[random.below(quorumSizes.length)]!;
   const voters = Array.from({ length: size }, (_, index) => index + 1);
@@ -119,7 +115,7 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
   const sleepy = new Map([
     ...whole.properties,
     [idleKey, String(100 + random.below(600))],
-    // Retention deletes nothing in so short a run, but it opens and closes logs beside recovery and sleep.
+    // Retention deletes nothing in such a short run, but it opens and closes logs concurrently with recovery and sleep.
     ['log.initial.task.delay.ms', '0'],
     ['log.retention.check.interval.ms', '1000'],
   ]);
@@ -128,7 +124,7 @@ export function drawSetup(random: SeededRandom, withData: boolean): Setup {
 
 const idleKey = 'millrace.partition.idle.ms';
 
-/** Most of these runs let partitions sleep, and move leaders seldom enough for that. */
+/** Most of these runs enable sleep, and move leaders rarely enough for partitions to fall asleep. */
 export function withDamage(plain: Setup, random: SeededRandom): Setup {
   const setup = { ...plain, properties: new Map([...plain.properties, ['millrace.scrub.interval.ms', '4000']]) };
   if (random.oneIn(4) || setup.transactions > 0) return { ...setup, hasDamage: true };
@@ -142,12 +138,12 @@ export function withDamage(plain: Setup, random: SeededRandom): Setup {
   };
 }
 
-/** Whether partitions with records fall asleep within a run. Those without always sleep. */
+/** Whether non-empty partitions fall asleep within a run. Empty ones always do. */
 export function isSleepy({ properties }: Setup): boolean {
   return properties.has(idleKey);
 }
 
-/** Mostly short lives of small clusters, so that many seeds take little time. The quorum has seeds of its own. */
+/** Draws mostly short runs of small clusters, so that many seeds finish quickly. Other seeds cover the quorum. */
 export function drawTransactionSetup(random: SeededRandom): Setup {
   const setup = drawSetup(random, true);
   const transactions = 1 + random.below(3);
@@ -201,7 +197,7 @@ const streamsProperties = [
   ['group.streams.acceptable.recovery.lag', '0'],
 ] as const;
 
-/** From this one on, seeds with data and of no other kind have a streams group, and no other groups. */
+/** From this seed on, plain data runs have a streams group instead of other groups. */
 export const firstStreamsSeed = 1_000_001;
 
 export function drawStreamsSetup(random: SeededRandom): Setup {
@@ -240,7 +236,7 @@ function withGroups(setup: Setup, random: SeededRandom): Setup {
   return { ...setup, groups: 1 + random.below(2), groupPartitions, hasOwnOffsetsTopic: random.oneIn(3), properties };
 }
 
-/** Some controllers, or all, are no brokers; where too few brokers are left, there are more nodes. */
+/** Turns some or all controllers into dedicated ones, and adds nodes if too few brokers remain. */
 function withRoles(setup: Setup, random: SeededRandom, minBrokers: number): Setup {
   const { voters, observers } = setup;
   const isWhole = random.oneIn(2);
@@ -251,7 +247,7 @@ function withRoles(setup: Setup, random: SeededRandom, minBrokers: number): Setu
   return { ...setup, controllersOnly, observers: [...observers, ...more] };
 }
 
-/** Some begin as voters, others as controllers that are not asked yet. */
+/** Some controllers start as voters, and the others wait to be added. */
 function withVoterChanges(setup: Setup, random: SeededRandom): Setup {
   const firstVoters = setup.voters.slice(0, 1 + random.below(setup.voters.length));
   return { ...setup, firstVoters, changeVotersEveryMs: 300 + random.below(2_000) };

@@ -41,15 +41,15 @@ export interface ShardEnvironment {
   /** Undefined: the node has one shard. */
   readonly threads: ThreadOptions | undefined;
   connect(host: string, port: number, events: TransportEvents, connected: () => void): Transport;
-  /** A request that the shard passes on to the active controller. */
+  /** Forwards a request from the shard to the active controller. */
   forward(message: ForwardMessage, onResponse: (body: Uint8Array | null) => void): void;
   published(offset: number): void;
-  /** Only where logs are damaged does the broker report directories to the controller. */
+  /** Reports directory assignments to the controller. Only set in runs that damage logs. */
   readonly reporter: Pick<DirectoryAssignmentsOptions, 'brokerEpoch' | 'send'> | undefined;
   failed(error: unknown): void;
 }
 
-/** The data side of a node: its shards, what is published to them, and its log directory. */
+/** The data plane of a node: its shards, their metadata publisher and its log directory. */
 export class ShardPart {
   readonly threads: ShardThreads;
   readonly publisher: Publisher;
@@ -84,7 +84,7 @@ export class ShardPart {
     this.publisher = this.#makePublisher();
   }
 
-  /** As a node starts: the first image goes to the shard, then logs are found. */
+  /** Follows a real node's startup order: publish the first image to the shard, then discover the logs. */
   async start(): Promise<void> {
     const { nodeId, logger, clock, failed } = this.#environment;
     this.isPublishing = true;
@@ -120,13 +120,13 @@ export class ShardPart {
     clock.schedule(checkpointMs, write);
   }
 
-  /** In which epoch this node knows who keeps the groups of a partition; -1: it has not heard of it. */
+  /** Returns this node's view of the leader epoch of an offsets partition, or -1 if it does not know the partition. */
   coordinatorEpochOf(partition: number): number {
     const row = this.rowOf(offsetsTopic, partition);
     return row < 0 ? -1 : this.columns.partitions.leaderEpoch(row);
   }
 
-  /** -1: this node has not heard of the partition. */
+  /** Returns -1 if this node does not know the partition. */
   rowOf(topic: string, partition: number): number {
     const topicRow = this.columns.topics.findByNameString(topic);
     return topicRow < 0 ? -1 : this.columns.topics.partitionRow(topicRow, partition);
@@ -141,7 +141,7 @@ export class ShardPart {
     return this.threads.shards.some(({ replicas }) => replicas.isLive(row));
   }
 
-  /** A disk error has taken a partition out of service until the next start. */
+  /** Whether a disk error has taken a partition offline until the next restart. */
   get hasFailedLogs(): boolean {
     return this.live().some(({ hasLog, isOnline }) => hasLog && !isOnline);
   }

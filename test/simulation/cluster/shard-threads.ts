@@ -19,7 +19,7 @@ import type { NodeClock } from '../world/node-clock.ts';
 import { clusterId } from './setup.ts';
 import type { ShardEnvironment } from './shard-part.ts';
 
-/** One turn takes some time, however short. */
+/** Every turn advances simulated time a little. */
 const turnMs = 0.02;
 export const tickMs = 500;
 const smallSlabs = 4;
@@ -35,28 +35,28 @@ export interface Coordinator {
 
 /** The shards of a node, as its coordinator sees them. */
 export interface ShardThreads {
-  /** Those that are alive. */
+  /** The running shards. */
   readonly shards: readonly Shard[];
-  /** How many have died while their process lived. */
+  /** The number of shards that have died while their process kept running. */
   readonly deaths: number;
   send(shard: number, message: PublisherMessage): void;
   recover(directoryIds: readonly DirectoryId[]): void;
-  /** The logs are recovered in the background from now on, and timers run. */
+  /** Starts background log recovery and the timers. */
   serve(): void;
   accept(transport: Transport): TransportEvents | null;
 }
 
-/** What each thread has of its own. */
+/** The per-thread part of the environment. */
 export interface ThreadEnvironment extends Pick<ShardEnvironment, 'connect'> {
   readonly index: number;
   readonly clock: NodeClock;
   readonly disk: Disk;
   defer(run: () => void): void;
-  /** Without it, a shard's requests for checkpoints are confirmed without a write. */
+  /** If omitted, a shard's checkpoint requests are confirmed without a write. */
   readonly askForCheckpoints?: (which: CheckpointFiles) => void;
 }
 
-/** The shared memory of a node with at most `count` shards, and what makes a shard in it. */
+/** Allocates a node's shared memory for up to `count` shards, and creates shards in it. */
 export class ShardFactory {
   readonly memory: ProcessMemory;
   readonly counters: ReturnType<typeof sharedByShards>;
@@ -107,7 +107,7 @@ export class ShardFactory {
       clientLog: logger,
       ...codecsOfShard(),
       ...ofThread,
-      // Very many partitions are worked on in slices, and so are the few of a simulation.
+      // Tiny slices let a few simulated partitions exercise the time slicing meant for very many.
       stepsPerSlice: () => 1 + random.below(3),
       jobs: { ...jobsOver(disk), checkBatch: () => failed(new Error('nothing is compressed here')) },
       directories: [{ disk, isClean: directory.isClean, logs: new Int32Array(directory.logsWord) }],

@@ -38,7 +38,7 @@ export interface WireEnvironment {
   failed(error: unknown): void;
 }
 
-/** How a node talks to others, byte for byte: Raft's requests, its controller's listener, its ways to the active one. */
+/** A node's wire-level communication: Raft requests, the controller listener and channels to the active controller. */
 export class WirePart {
   readonly toController: ToController;
   readonly #environment: WireEnvironment;

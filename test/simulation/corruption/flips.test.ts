@@ -104,7 +104,7 @@ const fileKinds = [
   '.log',
 ];
 
-/** The node reads the flipped file when it starts, and then leads, so that the other replica adopts what it believes. */
+/** The node loads the corrupt file at startup and then becomes leader, so the other replica adopts its state. */
 async function runWithRestart(seed: number, notes: string[]): Promise<void> {
   const random = new SeededRandom(seed);
   const kind = fileKinds[seed % fileKinds.length]!;
@@ -156,7 +156,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
 const only = process.env.MILLRACE_SEED;
 const seeds = only === undefined ? byLength([...range(1, 20), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
 
-test(`after a scrub every replica is whole: ${seeds.length} seeds`, () => assertSeeds(run));
+test(`a scrub leaves every replica intact: ${seeds.length} seeds`, () => assertSeeds(run));
 test(`a restart with a flipped bit loses no record: ${seeds.length} seeds`, () => assertSeeds(runWithRestart));
 
 async function assertSeeds(scenario: typeof run): Promise<void> {

@@ -46,7 +46,7 @@ for (const suffix of ['log', 'index', 'timeindex', 'txnindex']) {
   });
 }
 
-test('a bad sector that a consumer meets is repaired without a scrub', async () => {
+test('a bad sector that a consumer hits is repaired without a scrub', async () => {
   const world = await filled();
   const { cluster } = world;
   breakSector(cluster.disks.get(1)!, world.files(1)[0]![0]);

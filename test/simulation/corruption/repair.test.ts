@@ -43,7 +43,7 @@ for (const [field, byte] of Object.entries({
   });
 }
 
-test('only the offsets that no replica has are lost, and only they are given up', async () => {
+test('only offsets that no replica has are reported and accepted as lost', async () => {
   const world = await filled();
   const { cluster } = world;
   for (const [id, offset] of [
@@ -71,7 +71,7 @@ test('only the offsets that no replica has are lost, and only they are given up'
   }
 });
 
-test('nothing is given up while a replica is down, and the finding survives a restart', async () => {
+test('no loss is accepted while a replica is down, and the finding survives a restart', async () => {
   const world = await filled();
   const { cluster } = world;
   await cluster.finish(cluster.nodes.get(1)!.writeCheckpoints());
@@ -92,7 +92,7 @@ test('nothing is given up while a replica is down, and the finding survives a re
   assert.deepEqual(await world.consume(1), world.committed);
 });
 
-test('the last batch of an unreplicated log can be given up, but not a transaction marker', async () => {
+test("the loss of an unreplicated log's last batch can be accepted, but not that of a transaction marker", async () => {
   const world = await filled({ nodes: 1 });
   await world.flip(1, 58);
   assert.deepEqual(await world.scrub(1), ['58-59 lost']);
@@ -105,7 +105,7 @@ test('the last batch of an unreplicated log can be given up, but not a transacti
   assert.deepEqual(await accept(world, 1, 61, 61), ['61-61 lost']);
 });
 
-test('a leader that cannot be repaired yields to verified replicas, and is replicated again when that fits', async () => {
+test('an unrepairable leader hands over to verified replicas, and is rebuilt when possible', async () => {
   const world = await filled({ isCompacted: true });
   const { cluster } = world;
   await world.allowRebuilds();
@@ -128,7 +128,7 @@ test('a leader that cannot be repaired yields to verified replicas, and is repli
   assert.deepEqual(await world.consume(1), await world.consume(2));
 });
 
-test('segments that are compacted or deleted under the scrubber are not reported', async () => {
+test('segments that are compacted or deleted during a scrub are not reported', async () => {
   for (let delayMs = 0; delayMs < 40; delayMs += 5) {
     const world = await filled({
       nodes: 1,

@@ -12,7 +12,7 @@ const { values } = parseArgs({
 });
 const [forMs, seed] = [Number(values.hours) * 3_600_000, Number(values.seed)];
 if (!(forMs > 0 && Number.isInteger(seed))) throw new Error('--hours takes a number above 0, and --seed a whole one');
-/** However long the run is, it has so many beats: in a day, one is a minute. */
+/** Every run has this many beats, so a beat lasts one minute in a 24-hour run. */
 const beats = 1440;
 const save = saverOf(values.out, 'Three simulated nodes under a load of every kind');
 const scenario = await simulateSoak({ seed, forMs, beatMs: Math.max(1000, Math.round(forMs / beats)) });

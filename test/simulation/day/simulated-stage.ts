@@ -1,4 +1,6 @@
-/** The cluster of a soak (bench/soak) in the simulator: hours pass in minutes, and memory is weighed exactly. */
+/**
+ * The soak test's cluster (bench/soak) in the simulator, where hours pass in minutes and memory is measured exactly.
+ */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Soak, type Timeline } from '../../../bench/soak/soak.ts';
@@ -24,11 +26,11 @@ export interface DayOptions {
   readonly seed: number;
   readonly beatMs: number;
   readonly forMs: number;
-  /** Of the brokers, over those of a soak. */
+  /** Overrides for the soak test's broker properties. */
   readonly properties?: Readonly<Record<string, string>>;
 }
 
-/** Throws what a node has failed with. */
+/** Rethrows any node's failure. */
 export async function simulateSoak(options: DayOptions): Promise<Timeline> {
   const world = new World(options.seed, null);
   const { scheduler } = world;
@@ -39,7 +41,7 @@ export async function simulateSoak(options: DayOptions): Promise<Timeline> {
   stage.cluster.start();
   const settled = (): void => world.throwFailure();
   await scheduler.run(startMs, settled);
-  // The limit of events is meant for short runs: here it holds from one sample to the next.
+  // The event limit is meant for short runs, so it is reset after each sample.
   const sampled = (): void => {
     scheduler.events = 0;
   };
@@ -75,7 +77,7 @@ function setupOf(world: World, { beatMs, properties }: DayOptions): Setup {
   };
 }
 
-/** The checkers are off: they remember all that ever happened, which would count as growth. */
+/** The checkers are disabled, because the history that they retain would count as growth. */
 class SimulatedStage implements Stage {
   readonly beatMs: number;
   readonly hasPatterns = false;
@@ -120,7 +122,7 @@ class SimulatedStage implements Stage {
     };
   }
 
-  /** In a calm world a node that has ended starts again by itself. */
+  /** While the world is calm, a stopped node restarts automatically. */
   async restart(node: number, isKilled: boolean): Promise<void> {
     if (isKilled) this.cluster.node(node).kill();
     else this.cluster.node(node).stop();

@@ -4,7 +4,7 @@ import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/s
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
-test('every chore of a soak is done and every internal topic is sampled; in the long form all stays level', async () => {
+test('a soak test runs every task and samples every internal topic, and nothing grows in the long form', async () => {
   const beats = byLength(40, minBeats + 180);
   const scenario = await simulateSoak({ seed: 1, beatMs: 1000, forMs: beats * 1000 });
   assert.deepEqual(complaintsOf(scenario), []);

@@ -1,6 +1,6 @@
 /**
- * Flips any bit of any file of a stopped node, and starts it. If it refuses, the error must name the file, and the
- * operator restores it. The segments and indexes of partitions are left to ../corruption and ./damage.ts.
+ * Flips a random bit in a stopped node's files, and starts the node. If startup fails, the error must name the file,
+ * which the operator then restores. Partition segments and indexes are covered by ../corruption and ./damage.ts.
  */
 import { metaPropertiesFileName } from '../../../engine/quorum/meta-properties.ts';
 import { metadataLogDirectory } from '../../../engine/quorum/raft-startup.ts';

@@ -43,7 +43,7 @@ interface Victim {
 export class Damage {
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
-  /** The last damaged replica of each partition. Only it is damaged again, so that the other replicas stay good. */
+  /** The last damaged replica of each partition. Further damage hits the same replica, so the others stay intact. */
   private readonly victims = new Map<string, Victim>();
 
   constructor(cluster: Cluster, random: SeededRandom) {
@@ -114,7 +114,7 @@ export class Damage {
     const directory = `${topic}-${index}`;
     const last = this.victims.get(directory);
     const node = last !== undefined && !isWhole(last) ? last.node : this.cluster.node(pick(this.random, replicas));
-    // A broker that ends at a damaged file must not leave another partition with one replica in sync.
+    // A broker that exits because of a damaged file must not leave another partition with an ISR of one.
     if ([...this.victims.values()].some((other) => other.node !== node && !isWhole(other))) return undefined;
     if (node.data === null || node.life?.isPaused === true || !replicas.includes(node.id)) return undefined;
     const segments = new Map(segmentsOf(node, directory).map(([path, bytes]) => [path, bytes.length]));

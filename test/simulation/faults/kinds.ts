@@ -6,7 +6,7 @@ type End = () => void;
 type Begin = (cluster: Cluster, random: SeededRandom) => End | null;
 
 function anyNode(cluster: Cluster, random: SeededRandom): SimulatedNode {
-  // The leader is where most can go wrong.
+  // Prefer the leader, where faults do the most harm.
   const { leader } = cluster;
   if (leader !== undefined && random.oneIn(2)) return leader;
   return cluster.nodes[random.below(cluster.nodes.length)]!;
@@ -17,7 +17,7 @@ function anyUp(cluster: Cluster, random: SeededRandom): SimulatedNode | null {
   return node.isUp ? node : null;
 }
 
-/** Cuts links and returns what heals them. */
+/** Cuts the links, and returns a function that heals them. */
 export function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]): End {
   const { network } = cluster;
   for (const [from, to] of links) network.cut(from, to);
@@ -34,11 +34,11 @@ export function bothWays(links: readonly (readonly [number, number])[]): (readon
   return [...links, ...links.map(([from, to]) => [to, from] as const)];
 }
 
-/** What goes wrong, by name. Each begins at once and returns how it ends, or null where there is nothing to break. */
+/** The faults by name. Each starts immediately and returns a function that ends it, or null if it does not apply. */
 const begins = {
   'power failure': (cluster, random) => {
     const node = anyUp(cluster, random);
-    // Records are acknowledged from memory: what no other replica in sync has is lost with the power, as it may be.
+    // Records are acknowledged before they are flushed, so a power failure may lose those on no other ISR member.
     if (node === null || (cluster.hasData && !cluster.isSettled)) return null;
     if (!cluster.hasData && random.oneIn(2)) return powerFailureAfterKill(cluster, node, random.below(4));
     node.powerOff();
@@ -124,7 +124,7 @@ const begins = {
   },
   'bit flip': (cluster, random) => {
     const { disk, data } = anyNode(cluster, random);
-    // While a node serves: what it sends on is checked by whoever takes it. A start can tell no flip from a torn end.
+    // Only on a running node, whose data the receivers validate. Recovery cannot distinguish a flip from a torn write.
     if (data === null) return null;
     disk.rotDue = 1;
     return () => {
@@ -140,7 +140,7 @@ const begins = {
   },
   'clock jump': (cluster, random) => {
     const { time } = anyNode(cluster, random);
-    // Beyond an hour brokers refuse the timestamps of records, as they must.
+    // With more than an hour of skew, brokers would correctly reject the records' timestamps.
     time.wallOffsetMs = random.below(2 * 3_000_000) - 3_000_000;
     return () => {};
   },
@@ -198,7 +198,7 @@ function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: n
   };
 }
 
-/** Stops the links of a node one by one, and lets them go again in another order. */
+/** Blocks a node's links one by one, and unblocks them in a different order. */
 function swizzle(cluster: Cluster, random: SeededRandom): End {
   const node = anyNode(cluster, random);
   const links = bothWays(pairs([node], cluster.nodes));
@@ -219,7 +219,7 @@ export type FaultKind = keyof typeof begins;
 
 export const faultKinds = Object.keys(begins) as readonly FaultKind[];
 
-/** @returns how it ends; null where it could not begin. */
+/** @returns a function that ends the fault, or null if it could not be injected. */
 export function beginFault(kind: FaultKind, cluster: Cluster, pick: number): End | null {
   const begin: Begin = begins[kind];
   return begin(cluster, new SeededRandom(pick));

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Setup } from '../cluster/setup.ts';
 import { beginFault, type FaultKind, faultKinds } from './kinds.ts';
 
-/** One fault of a run. Whom it meets is decided when it comes, by `pick`. */
+/** One fault of a run. `pick` seeds the choice of its target at injection time. */
 export interface Fault {
   readonly number: number;
   readonly kind: FaultKind;
@@ -12,9 +12,9 @@ export interface Fault {
   readonly pick: number;
 }
 
-/** Drawn as a whole before the run, so that one of its faults can be left out and the rest stays as it is. */
+/** The whole plan is drawn before the run, so that omitting one fault does not change the others. */
 export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
-  // Each run knows some kinds only: rare combinations of few come up as well as all at once.
+  // Each run uses a random subset of the fault kinds, which also exercises rare combinations of just a few.
   const drawn = faultKinds.filter(() => random.oneIn(2));
   const kinds = setup.dataPartitions > 0 ? boundedLoss(drawn, setup) : drawn;
   if (kinds.length === 0) return [];
@@ -31,12 +31,12 @@ export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   return faults;
 }
 
-/** Processes end by these, and what they had not flushed is there when they start again. */
+/** Faults that end a process but preserve its unflushed data. */
 const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'];
 
 /**
- * Records are acknowledged from memory. With min.insync.replicas=2 one replica may lose its memory at a time, as long as
- * no other goes meanwhile (KIP-966): more than that may lose records, and would prove nothing.
+ * Records are acknowledged before they are flushed. With min.insync.replicas=2, one replica at a time may lose
+ * unflushed data, provided that no other fails meanwhile (KIP-966). Anything more can legitimately lose records.
  */
 function boundedLoss(kinds: readonly FaultKind[], { hasDamage }: Setup): readonly FaultKind[] {
   if (hasDamage === true) return kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));

@@ -1,6 +1,6 @@
 /**
- * The disks of one, two or all brokers fill up or hang, one after the other. No node may end, and the usual checkers
- * must hold. If a single disk is the only fault, its replicas must have left their ISRs before it recovers.
+ * Fills up or hangs the disks of one, two or all brokers in turn. No node may exit, and the usual invariants must hold.
+ * If a single disk is the only fault, its replicas must leave their ISRs before it recovers.
  */
 import assert from 'node:assert/strict';
 import { isUnwritable } from '../../../engine/base/directory-health.ts';

@@ -7,7 +7,7 @@ import { dataTopic, topicOf } from '../workload/records.ts';
 
 const invariant = 'a handoff is invisible';
 const lookEveryMs = 20;
-/** Brokers apply the image in which the cluster has settled within this time. */
+/** The time that brokers get to apply the image of the settled cluster. */
 const settlingMs = 500;
 /** Enough for a few stalled threads, and less than the wait of a follower's fetch. */
 const maxCommitMs = 600;
@@ -47,7 +47,7 @@ export class Invisibility {
     else scheduler.after(lookEveryMs, () => this.start());
   }
 
-  /** A client has got this code for a partition of the data topic. */
+  /** Called with each error code that a client receives for a partition of the data topic. */
   onResponse(nodeId: number, index: number, code: unknown): void {
     const { world } = this.cluster;
     if (!this.hasBegun || this.isOver || !visibleErrors.has(code) || world.partitions.newest(index)?.leader !== nodeId)
@@ -57,7 +57,7 @@ export class Invisibility {
     world.fail(new InvariantViolated(invariant, `node ${nodeId} returns ${errorName(code as number)} for ${index}`));
   }
 
-  /** The same for each partition in a decoded response of any kind. */
+  /** Calls `onResponse` for each partition in a decoded response of any API. */
   responded(nodeId: number, part: unknown): void {
     if (typeof part !== 'object' || part === null || part instanceof Uint8Array) return;
     const fields = part as Readonly<Record<string, unknown>>;
@@ -89,7 +89,7 @@ export class Invisibility {
     }
   }
 
-  /** Followers fetch at once, also those that were asleep. */
+  /** Followers must fetch promptly, even if they were asleep. */
   private checkCommits(index: number): void {
     const { partitions, scheduler } = this.cluster.world;
     const { data } = this.cluster.node(partitions.newest(index)!.leader);

@@ -9,7 +9,7 @@ import { topicOf } from '../workload/records.ts';
 
 export const recreatedTopic = 'recreated';
 
-/** Creates, fills and deletes one topic again and again, so that slots move while directories of its name come and go. */
+/** Repeatedly creates, fills and deletes a topic, so that slots move while its directories are created and removed. */
 export function keepRecreating(cluster: Cluster, admin: AdminClient, random: SeededRandom): void {
   const { world } = cluster;
   const client = new DataClient(cluster);

@@ -142,7 +142,7 @@ export class SeveralShards implements ShardThreads {
     return shard.accept(transport, 'PLAINTEXT');
   }
 
-  /** False: the node has all of its shards, or one is still starting. */
+  /** Returns false if the node already has all its shards, or if one is still starting. */
   add(): boolean {
     const index = this.placement.runningShards;
     if (index === this.#options.maxShards || index < this.#threads.length) return false;
@@ -150,7 +150,7 @@ export class SeveralShards implements ShardThreads {
     return true;
   }
 
-  /** The thread gets no CPU time for a while. Some thread always goes on, so that connections are accepted. */
+  /** Suspends a thread for a while. At least one thread keeps running, so that connections are still accepted. */
   stall(index: number, ms: number): void {
     const life = this.#threads[index]?.life;
     if (life === undefined || this.#alive.length < 2 || this.#alive.some((each) => each.life.isPaused)) return;
@@ -158,14 +158,14 @@ export class SeveralShards implements ShardThreads {
     this.#coordinator.environment.clock.schedule(ms, () => life.resume());
   }
 
-  /** False: the shard is dead already. */
+  /** Returns false if the shard is already dead. */
   kill(index: number): boolean {
     const life = this.#threads[index]?.life;
     if (life?.isAlive !== true) return false;
     life.die();
     this.deaths += 1;
     this.#later(() => {
-      // The reports that are still in its port are lost.
+      // Reports that are still queued in the thread's port are lost.
       this.#threads[index] = undefined;
       this.#later(() => this.#died(index));
     });
@@ -202,7 +202,7 @@ export class SeveralShards implements ShardThreads {
     const { life, clock, disk, connect } = this.#options.startThread();
     const delayMs = (): number => this.#delayMs();
     const { random } = this.#options;
-    // On a thread with slow turns, the coordinator's commands overtake what waits in the rings.
+    // On a thread with slow turns, the coordinator's commands overtake messages that are queued in the rings.
     const turnFactor = random.oneIn(3) ? 20 : 1;
     const defer = (run: () => void): void => void clock.schedule(Math.min(5, turnFactor * delayMs()), run);
     const askForCheckpoints = (which: CheckpointFiles): void => thread.reports.post({ kind: 'checkpoint', which });

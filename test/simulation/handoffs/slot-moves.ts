@@ -14,7 +14,7 @@ import { Invisibility } from './invisibility.ts';
 import { recreatedTopic } from './recreated-topic.ts';
 import { SeveralShards } from './several-shards.ts';
 
-/** What seeds with handoffs show, whatever the workload. */
+/** Events that handoff seeds cover with any workload. */
 export const handoffPaths = [
   'handoff of a leader',
   'handoff of a follower',
@@ -28,7 +28,7 @@ export const handoffPaths = [
   'handoff in a run without faults',
 ] as const;
 
-/** What seeds show with the plain workload, which is long enough for sleep and recovery. */
+/** Events that occur with the plain workload, which runs long enough for sleep and recovery. */
 export const plainHandoffPaths = [
   'handoff of a sleeping leader',
   'handoff of a sleeping follower',
@@ -49,7 +49,7 @@ const maxPausedMs = 5_000;
 const lookEveryMs = 100;
 const internalTopics = ['__consumer_offsets', '__transaction_state', '__share_group_state'];
 
-/** A third of the runs has no fault besides the handoffs, so that whatever a client notices is caused by these. */
+/** A third of the runs have no faults, so anything that a client notices in them is caused by a handoff. */
 export function withHandoffs(drawn: Setup, random: SeededRandom): Setup {
   // Small segments are often sealed and not yet flushed when a shard dies.
   const setup = random.oneIn(2) ? drawn : { ...drawn, dataSegmentBytes: 400 + random.below(300) };
@@ -64,7 +64,7 @@ export function withHandoffs(drawn: Setup, random: SeededRandom): Setup {
     faultsMs: setup.faultsMs + 3_000,
     moveLeadersEveryMs: 0,
     changeVotersEveryMs: 0,
-    // A follower that is not woken shows as a delay, and is not helped by the end of its own wait.
+    // With a long fetch wait, a missed follower wake-up shows as a delay instead of being masked by the timeout.
     properties: new Map([
       ...setup.properties,
       ['replica.lag.time.max.ms', '30000'],
@@ -83,7 +83,7 @@ interface Move {
 export class SlotMoves {
   /** Only in runs without faults. */
   readonly invisibility: Invisibility | undefined;
-  /** From now on, open replicas stay where they are, so that they can fall asleep. */
+  /** Once set, open replicas are no longer moved, so that they can fall asleep. */
   movesOnlySleeping = false;
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
@@ -114,7 +114,7 @@ export class SlotMoves {
     }
   }
 
-  /** After each event: a replica is open only on the shard that serves its slot, and so on at most one. */
+  /** Checks after each event that a replica is open only on the shard that owns its slot. */
   look(): void {
     for (const node of this.cluster.nodes) {
       const threads = threadsOf(node);

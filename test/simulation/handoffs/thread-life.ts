@@ -1,6 +1,6 @@
 import { ProcessLife } from '../world/process-life.ts';
 
-/** One life of a thread. It can stall or die alone, and it always does so with its process. */
+/** One incarnation of a thread. It can stall or die on its own, and always does when its process does. */
 export class ThreadLife extends ProcessLife {
   readonly #process: ProcessLife;
 

@@ -28,7 +28,7 @@ function apart(cluster: Cluster, some: readonly SimulatedNode[], others: readonl
   return cutting(cluster, bothWays(pairs(some, others)));
 }
 
-/** After these the broker must be replaced in time. */
+/** Episodes after which the broker must be replaced within the time limit. */
 export const vanishings = {
   'a host loses its power': ({ node }) => {
     node.powerOff();
@@ -38,7 +38,7 @@ export const vanishings = {
   'a host sends nothing': ({ cluster, node }) => cutting(cluster, pairs([node], cluster.nodes)),
 } satisfies Record<string, (scene: Scene) => End>;
 
-/** These look like a vanished host to some node. */
+/** Episodes that look like a host failure to some of the nodes. */
 export const lookAlikes = {
   'a host receives nothing': ({ cluster, node }) => cutting(cluster, pairs(cluster.nodes, [node])),
   'a broker stands still': ({ node }) => stopped(node),

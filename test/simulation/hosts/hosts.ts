@@ -15,7 +15,7 @@ import { ReplacedInTime } from './replaced-in-time.ts';
 const defaults = parseBrokerConfig(serverProperties).values;
 const silenceMs = defaults.number('millrace.host.silence.ms');
 const episodes: Readonly<Record<string, (scene: Scene) => () => void>> = { ...vanishings, ...lookAlikes };
-/** A line counts once a probe has been acknowledged, and failures of the last episode are forgotten by then. */
+/** Long enough for each connection to have a probe acknowledged, and for the last episode's failures to expire. */
 const restMs = 4_500;
 const lookEveryMs = 250;
 const longestEpisodeMs = 7_000;
@@ -35,14 +35,14 @@ export function drawHostSetup(random: SeededRandom, withData: boolean): Setup {
   const sessionTimeoutMs = defaults.number('broker.session.timeout.ms');
   const hosts = { hasEpisodes, sessionTimeoutMs, heartbeatIntervalMs: defaults.number('broker.heartbeat.interval.ms') };
   if (!hasEpisodes) return { ...drawn, hosts };
-  // Two seconds are promised within one region.
+  // The two-second guarantee only applies within one region.
   const network = { minDelayMs: 0.1, spreadDelayMs: 1 + random.below(5) };
   const disk = { ...drawn.disk, operationMs: 0.1, syncMs: 0.5 + random.below(3) };
   const calm = { firstVoters: drawn.voters, changeVotersEveryMs: 0, moveLeadersEveryMs: 0, changeEveryMs: 1_000 };
   return { ...drawn, ...calm, hosts, network, disk, faultsMs: 35_000 };
 }
 
-/** The machines of a run in which hosts are monitored: lines between them, what happens to them, and two checkers. */
+/** The machines of a run with host monitoring: their probe connections, their faults and two checkers. */
 export class Hosts implements LineWorld {
   readonly cluster: Cluster;
   private readonly random: SeededRandom;
@@ -94,7 +94,7 @@ export class Hosts implements LineWorld {
     this.replacedInTime.fencedEarly(controllerId, brokerId);
   }
 
-  /** Episodes come one at a time, each when all has been well for a while. */
+  /** Starts one episode at a time, after the cluster has been healthy for a while. */
   private rest(restedMs: number): void {
     const { world, setup, leadersImage, hasData, isSettled, leader, nodes } = this.cluster;
     if (world.scheduler.nowMs + longestEpisodeMs > setup.faultsMs) return;

@@ -7,22 +7,22 @@ const acknowledgeEveryMs = 500;
 const maxProbes = 127;
 const connectMs = 5_000;
 
-/** What lines need of the machines around them. */
+/** The environment of the simulated probe connections. */
 export interface LineWorld {
   readonly cluster: Cluster;
   /** Whether the accept queue of a stopped process is full, so that its kernel drops new connections. */
   isQueueFull(nodeId: number): boolean;
-  /** A packet between these two was lost by chance. */
+  /** Reports a random packet loss between two nodes. */
   lost(from: number, to: number): void;
 }
 
-/** A line as two kernels keep it. They go on while their processes are stopped, and end with the power. */
+/** A probe connection between two kernels. It survives while their processes are paused, but not a power failure. */
 export class SimulatedLine implements ProbeConnection {
   private readonly world: LineWorld;
   private readonly from: ProcessLife;
   private readonly to: number;
   private readonly events: HostLineEvents;
-  /** The process at the other end, once the line is open. */
+  /** The process at the other end, once the connection is open. */
   private target: ProcessLife | null = null;
   private acknowledgedMs = 0;
   private respondedMs = Number.NEGATIVE_INFINITY;
@@ -103,7 +103,7 @@ export class SimulatedLine implements ProbeConnection {
   private keepAlive(): void {
     const dueInMs = Math.max(this.acknowledgedMs, this.probedMs) + probeIntervalMs - this.nowMs;
     if (dueInMs <= 0) this.probe();
-    // Timers of the kernel are a little late.
+    // Kernel timers fire slightly late.
     this.after((dueInMs > 0 ? dueInMs : probeIntervalMs) + 10, () => this.keepAlive());
   }
 

@@ -1,7 +1,7 @@
 const witnesses = 'engine/controller/witnesses.ts';
 const majority = 'return 2 * (witnesses.length + 1) > others.length + 1;';
 
-/** Faults in what replaces a vanished host; a part of ../mutations/list.ts. */
+/** Mutations of host failure detection, included by ../mutations/list.ts. */
 export const hostMutations = [
   { name: 'the controller needs no witness', file: witnesses, from: majority, to: 'return true;' },
   { name: 'one witness is enough', file: witnesses, from: majority, to: 'return witnesses.length > 0;' },

@@ -4,16 +4,16 @@ import type { Cluster } from '../cluster/cluster.ts';
 const lookEveryMs = 100;
 /** The longest round trip that the default of millrace.host.silence.ms allows for. */
 const roundTripMs = 550;
-/** A report is believed for a while, and may have been on its way for a while. */
+/** Covers both a report's validity period and its time in transit. */
 const remembersMs = 4_000;
 
 /**
- * A broker is fenced before its session ends only if the network between its host and the controller has failed, and
- * that to most nodes too. What processes do is no reason: it does not matter whether they are stopped or slow.
+ * A broker may only be fenced before its session expires if its host is unreachable from the controller and from a
+ * majority of the nodes. A paused or slow process is never sufficient.
  */
 export class OnlyTheVanished {
   private readonly cluster: Cluster;
-  /** When packets between two machines last did not get through, by pair. */
+  /** The last time that packets failed to get through, for each pair of machines. */
   private readonly failedMs = new Map<string, number>();
   private readonly lostMs = new Map<string, number>();
 
@@ -33,7 +33,7 @@ export class OnlyTheVanished {
     world.scheduler.after(lookEveryMs, () => this.look());
   }
 
-  /** One lost packet is no failure, two within a second are. */
+  /** One lost packet does not count as a failure, but two within a second do. */
   lost(from: number, to: number): void {
     const { nowMs } = this.cluster.world.scheduler;
     const pair = pairOf(from, to);

@@ -4,11 +4,11 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 
 const replacedWithinMs = 2_000;
-/** Voters that stand for election at the same moment try again after an election time-out. */
+/** After a split vote, the candidates retry after an election timeout. */
 const splitVoteMs = 2_000;
 const lookEveryMs = 20;
 
-/** A vanished broker is fenced within two seconds, which gives its partitions to others, if enough nodes are left. */
+/** If enough nodes remain, a broker whose host fails is fenced within two seconds, so its partitions fail over. */
 export class ReplacedInTime {
   private readonly cluster: Cluster;
   /** When a registration was last fenced early, by `ID/EPOCH`. */
@@ -23,7 +23,7 @@ export class ReplacedInTime {
     this.fencedMs.set(`${brokerId}/${epoch}`, this.cluster.world.scheduler.nowMs);
   }
 
-  /** Call this just before the host vanishes from a whole cluster, for longer than the limit. */
+  /** Call this just before a host of a healthy cluster becomes unreachable for longer than the limit. */
   expect(node: SimulatedNode): void {
     if (!this.isPromised(node)) return;
     const { scheduler, coverage } = this.cluster.world;
@@ -51,7 +51,7 @@ export class ReplacedInTime {
     const { leader, brokers, world } = this.cluster;
     const { voters } = leader!.quorum!.driver;
     const hasQuorum = !voters.some(({ id }) => id === node.id) || voters.length > 2;
-    // If the active controller vanishes, any other may follow it.
+    // If the active controller's host fails, any other controller may take over.
     const hasWitness = brokers.length > 2 || (brokers.length === 2 && !leader!.isBroker);
     const lastMs = this.fencedMs.get(`${node.id}/${node.broker?.registration.epoch}`);
     const hasReturned = lastMs !== undefined && world.scheduler.nowMs - lastMs < distrustMs;

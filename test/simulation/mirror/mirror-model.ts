@@ -16,13 +16,13 @@ import type { SimulatedNode } from '../cluster/node.ts';
 import { mirroredTopic, type SourceTopic } from './source-cluster.ts';
 import { isBefore, maxBatchRecords, type SourceBatch } from './source-log.ts';
 
-/** The open replica, if it is one of the topic with this ID. */
+/** Returns the open replica, if it belongs to the topic with this ID. */
 export function replicaOf({ data }: SimulatedNode, topicId: string, index: number) {
   const found = data?.live().find(({ identity }) => identity.topicId === topicId && identity.partition === index);
   return found?.isOnline === true && found.isOpen ? found : undefined;
 }
 
-/** The model of one topic here. A topic that is copied again gets a new one. */
+/** The model of one destination topic. A topic that is copied again gets a new model. */
 export class MirrorModel {
   readonly topicId: string;
   readonly original: SourceTopic;
@@ -66,7 +66,7 @@ export class MirrorModel {
     }
   }
 
-  /** Its first copy has ended, and with it the grace period in which tombstones may be missed. */
+  /** Whether the initial copy is complete, which ends the grace period in which tombstones may be missed. */
   hasCaughtUp(index: number): boolean {
     return this.#committed[index] > this.#firstEnds[index];
   }
@@ -90,7 +90,7 @@ export class MirrorModel {
       throw new InvariantViolated('a divergence is real', `${partition} has ${needless.offset} in common`);
   }
 
-  /** The source's batches that the replica holds with records. Throws unless they are of one history. */
+  /** Returns the source batches whose records the replica holds. Throws unless they belong to a single history. */
   batchesOf(node: SimulatedNode, index: number): SourceBatch[] {
     const found: SourceBatch[] = [];
     for (const bytes of storedBatches(node, index)) {
@@ -99,7 +99,7 @@ export class MirrorModel {
       if (isOwnMarker || view.batchRecordCount(bytes, 0) === 0) continue;
       const batch = this.original.logs[index].find(epoch, offset);
       const place = `${index} on node ${node.id}, at ${offset} in epoch ${epoch}`;
-      // The cleaner here may have rewritten the header.
+      // The destination's cleaner may have rewritten the header.
       const isSame =
         batch !== undefined &&
         (this.#isCompacted ? valueIn(bytes) === batch.value : Buffer.compare(bytes, batch.bytes) === 0);
@@ -112,7 +112,7 @@ export class MirrorModel {
     return found;
   }
 
-  /** Whether all replicas are in sync, and their logs end and start where `isAt` wants. */
+  /** Whether all replicas are in sync, and their start and end offsets satisfy `isAt`. */
   isEven(isAt: (index: number, startOffset: number, endOffset: number) => boolean): boolean {
     const { states } = this;
     return (
@@ -130,7 +130,7 @@ export class MirrorModel {
     );
   }
 
-  /** While a cleaned segment replaces others, the files do not show the log. */
+  /** Whether a cleaned segment is being swapped in, during which the files do not reflect the log. */
   get isSwapping(): boolean {
     return this.#cluster.nodes.some(({ disk }) =>
       Object.keys(disk.contents()).some((name) => /^mirrored-\d+\/.*\.swap$/.test(name)),

@@ -1,4 +1,6 @@
-/** The mirror thread of one life of a broker: the real fetchers, between the model of the source and the real shards. */
+/**
+ * The mirror thread of one broker incarnation. It runs the real fetchers between the source model and the real shards.
+ */
 import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { readerId } from '../../../engine/base/fetch-reader.ts';
 import { type MirrorDefinition, mirrorsIn } from '../../../engine/base/mirror.ts';
@@ -40,7 +42,7 @@ export async function alterLogs(
 
 export class MirrorPart {
   readonly life: ProcessLife;
-  /** Of the topic that its report is about. */
+  /** The ID of the topic that the thread's report refers to. */
   topicId: string | undefined;
   readonly #cluster: Cluster;
   readonly #node: SimulatedNode;

@@ -1,4 +1,6 @@
-/** A cluster that mirrors the model of a source through faults on both sides, with an operator who recovers. */
+/**
+ * A cluster mirrors a modelled source under faults on both sides, while a simulated operator recovers from failures.
+ */
 import { zeroUuid } from '../../../engine/base/brands.ts';
 import {
   clientPrefix,
@@ -74,7 +76,7 @@ export class MirrorSimulation {
   readonly #isCompacted: boolean;
   readonly #failoverMs: number;
   readonly #parts = new Map<SimulatedNode, MirrorPart>();
-  /** The source topic that each attempt to create the topic here was made for, by the attempt's `flush.ms`. */
+  /** The source topic of each attempt to create the destination topic, indexed by the attempt's `flush.ms`. */
   readonly #originals: SourceTopic[] = [];
   #model: MirrorModel | undefined;
   readonly #progress = new MemoryMirrorStore();
@@ -149,7 +151,7 @@ export class MirrorSimulation {
       isCompacted: this.#isCompacted,
       mayLose: (partition) =>
         hasTrueClocks && this.#model?.original === source.topic && this.#model.hasCaughtUp(partition),
-      // Without topic IDs, only records that both sides have show that a topic is another.
+      // Without topic IDs, a recreated topic can only be detected from offsets that both sides have.
       mayRecreate: () => source.hasIds,
     }).start();
   }
@@ -187,7 +189,7 @@ export class MirrorSimulation {
     this.#world.scheduler.after(this.#random.below(6 * moveLeadersEveryMs), () => this.#moveLeaders(moves));
   }
 
-  /** Does what the commands and the coordinator do, and repeats it until the metadata shows it. */
+  /** Performs the steps of the commands and the coordinator, retrying until the metadata reflects them. */
   async #operate(): Promise<void> {
     while (!this.#isFailedOver) {
       await this.#connections.sleep(100 + this.#random.below(300));
@@ -268,7 +270,7 @@ export class MirrorSimulation {
     }
   }
 
-  /** Each partition is stopped once, as by the command. */
+  /** Stops each partition once, as the command does. */
   async #stopLogs(): Promise<void> {
     const model = this.#model!;
     for (let partition = 0; partition < model.original.logs.length; ) {

@@ -37,7 +37,7 @@ export class SourceCluster {
   readonly hasIds: boolean;
   topic: SourceTopic;
   isReachable = true;
-  /** Connections from before its last change are broken. */
+  /** Incrementing this breaks all existing connections. */
   generation = 0;
   readonly #random: SeededRandom;
 
@@ -47,7 +47,7 @@ export class SourceCluster {
     this.topic = this.#newTopic(partitionCount);
   }
 
-  /** A broker without topic IDs reports a missing topic to the fetches that wait, which a broken connection models. */
+  /** A broker without topic IDs fails its delayed fetches with a missing topic, modelled here as a disconnect. */
   recreate(): void {
     this.topic = this.#newTopic(this.topic.logs.length);
     if (!this.hasIds) this.generation += 1;
@@ -165,7 +165,7 @@ export class SourceCluster {
     return { ...nothing, responses };
   }
 
-  /** The records may end with a part of a batch. */
+  /** The records may end with a partial batch. */
   #read(node: number, partitionIndex: number, { topicId, currentLeaderEpoch, fetchOffset }: Asked, maxBytes: number) {
     const { startOffset, endOffset, batches } = this.topic.logs[partitionIndex];
     let code = this.#errorOf(node, partitionIndex, currentLeaderEpoch);

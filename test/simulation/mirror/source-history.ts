@@ -28,7 +28,7 @@ export class SourceHistory {
     this.#random = world.chance();
   }
 
-  /** It goes on until the world is calm. */
+  /** Keeps generating events until the world is calm. */
   start(): void {
     if (this.#world.isCalm) {
       this.#source.isReachable = true;

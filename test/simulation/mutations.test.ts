@@ -6,7 +6,7 @@ import { applyMutation } from './mutations/apply.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { mutations } from './mutations/list.ts';
 
-/** Found by the first few seeds. All of them: `node test/simulation/mutations/run.ts`. */
+/** Mutations that the first few seeds detect. Run them all with `node test/simulation/mutations/run.ts`. */
 const quick = [
   'a voter votes for whoever asks, again and again',
   'a minority is enough to commit',
@@ -15,7 +15,7 @@ const quick = [
   'a fetch session is not woken by an append',
 ];
 
-test('what each mutation replaces is in its module, once', () => {
+test("each mutation's target text occurs exactly once in its module", () => {
   for (const mutation of mutations) {
     const source = readFileSync(join(import.meta.dirname, '../..', mutation.file), 'utf8');
     assert.notEqual(applyMutation(mutation, source), source, mutation.name);

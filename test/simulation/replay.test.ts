@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setupOf, simulate } from './simulate.ts';
 
-test('a seed is one run: what happens, and when, is the same each time', async () => {
+test('a seed reproduces the same events at the same times', async () => {
   for (const seed of [3, 14, 159]) {
     const first = await simulate({ seed });
     const second = await simulate({ seed });
@@ -12,7 +12,7 @@ test('a seed is one run: what happens, and when, is the same each time', async (
   }
 });
 
-test('a seed of whole brokers with consumer groups is one run, too', async () => {
+test('a seed with brokers and consumer groups is deterministic', async () => {
   const seed = 4;
   assert.ok(setupOf(seed, true).groups > 0);
   const first = await simulate({ seed, withData: true });
@@ -21,7 +21,7 @@ test('a seed of whole brokers with consumer groups is one run, too', async () =>
   assert.equal(second.events, first.events);
 });
 
-test('a run without its faults is another run', async () => {
+test('omitting faults changes a run', async () => {
   const whole = await simulate({ seed: 5 });
   assert.ok(whole.plan.length > 0);
   const calm = await simulate({ seed: 5, without: new Set(whole.plan.map(({ number }) => number)) });
@@ -29,7 +29,7 @@ test('a run without its faults is another run', async () => {
   assert.equal(calm.failure, null);
 });
 
-test('a short scenario of transactions runs the same again, whatever ran before it', async () => {
+test('a transaction scenario is deterministic regardless of earlier runs', async () => {
   const first = await simulate({ seed: 6, withTransactions: true });
   await simulate({ seed: 7, withTransactions: true });
   const second = await simulate({ seed: 6, withTransactions: true });

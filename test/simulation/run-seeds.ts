@@ -13,10 +13,10 @@ import { delayPaths } from './workload/delayed-records.ts';
 import { sleepPaths } from './workload/idle-periods.ts';
 import { sharePaths } from './workload/queues.ts';
 
-/** From so many seeds on, what was never seen is a failure: either it cannot happen any more or nobody looks for it. */
+/** With at least this many seeds, an event that never occurs is a failure: it is unreachable or no longer counted. */
 const seedsThatShowAll = 100;
 
-/** Each kind has its own runs for the same seeds. */
+/** The same seed produces a different run for each kind. */
 export type SeedKind = Pick<
   SimulationOptions,
   | 'withData'
@@ -37,7 +37,7 @@ export interface SeedsResult {
   readonly failures: readonly SimulationResult[];
   readonly coverage: Coverage;
   readonly events: number;
-  /** Names of faults and rare paths that no seed has shown, where there were enough of them. */
+  /** The faults and rare paths that no seed hit. Only filled in if enough seeds ran. */
   readonly missing: readonly string[];
 }
 
@@ -48,7 +48,7 @@ export async function runSeeds(
   options: {
     readonly without?: ReadonlySet<number>;
     readonly echo?: (line: string) => void;
-    /** Ends with the first failure. */
+    /** Stops at the first failure. */
     readonly onlyFirst?: boolean;
   } & SeedKind = {},
 ): Promise<SeedsResult> {
@@ -102,12 +102,12 @@ function namesToBeSeen({
   if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : scenarioFaults)];
-  // Memory of all replicas at once is not lost where records rest on it.
+  // Runs with data never power off all replicas at once, because that would lose unflushed records.
   if (withData) {
     const kinds = faultKinds.filter((kind) => kind !== 'power failure of all');
     return [...kinds, ...rarePaths, ...dataPaths, ...groupPaths, ...sleepPaths];
   }
-  // Without a wire nobody checks what a disk gives.
+  // Without the wire layer, nothing validates the bytes read from disk.
   return [...faultKinds.filter((kind) => kind !== 'bit flip'), ...rarePaths];
 }
 
@@ -115,12 +115,12 @@ export function* range(from: number, to: number): Generator<number> {
   for (let seed = from; seed <= to; seed++) yield seed;
 }
 
-/** Those of whole brokers that have consumer groups. */
+/** Yields the broker seeds that have consumer groups. */
 export function* withGroups(seeds: Iterable<number>): Generator<number> {
   for (const seed of seeds) if (setupOf(seed, true).groups > 0) yield seed;
 }
 
-/** What to look at when a seed fails; the last line is the command that shows it again. */
+/** Describes a failed seed. The last line is the command that reproduces it. */
 export function describeFailure(result: SimulationResult): string {
   const { seed, withData, withTransactions, failure, plan, lastLines } = result;
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);

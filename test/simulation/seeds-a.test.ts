@@ -4,8 +4,8 @@ import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { range } from './run-seeds.ts';
 
 /**
- * The first 300, of which ./seeds-first.test.ts has 100, show all faults and rare paths, and find every mutation of the
- * quorum that 2000 find (./mutations).
+ * The first 300 seeds hit every fault and rare path, and detect every quorum mutation that 2,000 seeds do
+ * (./mutations). ./seeds-first.test.ts runs the first 100.
  */
 const [first, last] = byLength([101, 300], [1, 1000]);
 

@@ -6,7 +6,7 @@ import { describeFailure, range, runSeeds } from './run-seeds.ts';
 /** These reach rare paths that the first hundred seeds miss. */
 const rareSeeds = [127];
 
-test('what is acknowledged by brokers is readable for ever: seeds 1 to 100', (t) =>
+test('acknowledged records always stay readable: seeds 1 to 100', (t) =>
   assertSeedsHold(t, [...range(1, 100), ...rareSeeds], { withData: true }));
 
 const foundFaults = [

@@ -5,5 +5,5 @@ import { range } from './run-seeds.ts';
 
 const last = byLength(104, 200);
 
-test(`what is acknowledged by brokers is readable for ever: seeds 101 to ${last}`, (t) =>
+test(`acknowledged records always stay readable: seeds 101 to ${last}`, (t) =>
   assertSeedsHold(t, range(101, last), { withData: true }));

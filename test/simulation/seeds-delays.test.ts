@@ -8,7 +8,7 @@ import { range } from './run-seeds.ts';
 
 const seeds = byLength(2, 400);
 
-test(`no delayed record is lost, doubled, early or delayed for ever: seeds 1 to ${seeds}`, (t) =>
+test(`no delayed record is lost, duplicated, delivered early or stuck: seeds 1 to ${seeds}`, (t) =>
   assertSeedsHold(t, range(1, seeds), { withData: true, withDelays: true }));
 
 const ofDelays = mutations.filter(({ withDelays }) => withDelays === true);

@@ -6,7 +6,7 @@ import { range } from './run-seeds.ts';
 
 const kind = { withData: true, withDisks: true };
 
-test('full and hung disks cost no acknowledged record, and healthy replicas take over', (t) =>
+test('full and hung disks lose no acknowledged records, and healthy replicas take over', (t) =>
   assertSeedsHold(t, range(1, byLength(8, 150)), kind, sickDiskPaths));
 
 test('transactions survive full and hung disks', (t) =>

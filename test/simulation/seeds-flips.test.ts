@@ -4,10 +4,10 @@ import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { delayFlipPath, flipPaths } from './faults/bit-flips.ts';
 import { range } from './run-seeds.ts';
 
-test('a flipped bit in any file of a controller is harmless, or the file is named', (t) =>
+test('a flipped bit in any controller file is harmless or reported with the file name', (t) =>
   assertSeedsHold(t, range(1, byLength(8, 300)), { withFlips: true }, byLength([], flipPaths)));
 
-test('so is one in the checkpoints of a broker with delayed records', (t) =>
+test('a flipped bit in the checkpoints of a broker with delayed records is harmless or reported', (t) =>
   assertSeedsHold(
     t,
     range(1, byLength(1, 40)),

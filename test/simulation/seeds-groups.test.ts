@@ -5,6 +5,6 @@ import { range, withGroups } from './run-seeds.ts';
 
 const last = byLength(208, 360);
 
-/** ./seeds-data-a.test.ts has those of seeds 1 to 100 that have groups. */
-test(`groups hold, and so does what is acknowledged: those of seeds 201 to ${last} that have groups`, (t) =>
+/** ./seeds-data-a.test.ts covers the seeds from 1 to 100 that have groups. */
+test(`group and record invariants hold: seeds with groups from 201 to ${last}`, (t) =>
   assertSeedsHold(t, withGroups(range(201, last)), { withData: true }));

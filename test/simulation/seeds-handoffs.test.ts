@@ -8,11 +8,11 @@ import { findMutation } from './mutations/find-mutation.ts';
 import { range, withGroups } from './run-seeds.ts';
 
 const kind = { withData: true, withHandoffs: true };
-/** Only the long form has enough seeds to be sure of these. */
+/** Only the long form runs enough seeds to hit these paths reliably. */
 const rare = ['handoff of a sleeping leader', 'handoff: another shard dies', 'handoff with unflushed sealed segments'];
 const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
 
-test('records survive handoffs and the deaths of shards, and clients do not notice a handoff', (t) =>
+test('records survive handoffs and shard crashes, and handoffs are invisible to clients', (t) =>
   assertSeedsHold(t, range(1, byLength(8, 100)), kind, common));
 
 test('transactions survive handoffs', (t) =>
@@ -33,7 +33,7 @@ for (const seeds of byLength([], [range(101, 160)])) {
 }
 
 for (const mutation of byLength([], handoffMutations)) {
-  test(`the checkers find that ${mutation.name}`, async () => {
+  test(`the checkers detect the mutation: ${mutation.name}`, async () => {
     assert.notEqual((await findMutation(mutation)).invariant, null);
   });
 }

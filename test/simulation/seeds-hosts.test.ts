@@ -9,7 +9,7 @@ import { range } from './run-seeds.ts';
 /** The short form has the first seed that finds each mutation. */
 const seeds = byLength([1, 4, 7, 22, 23, 31], [...range(1, 200)]);
 
-test(`a vanished host is replaced in time, and no other is fenced early: ${seeds.length} seeds`, (t) =>
+test(`a failed host is replaced in time, and no other broker is fenced early: ${seeds.length} seeds`, (t) =>
   assertSeedsHold(t, seeds, { withHosts: true }));
 
 for (const last of byLength([], [10])) {
@@ -18,7 +18,7 @@ for (const last of byLength([], [10])) {
 }
 
 for (const mutation of byLength([], hostMutations)) {
-  test(`the checkers of hosts find that ${mutation.name}`, async () => {
+  test(`the host checkers detect the mutation: ${mutation.name}`, async () => {
     assert.match((await findMutation(mutation)).invariant ?? 'no seed fails', /vanished host/);
   });
 }

@@ -5,5 +5,5 @@ import { range } from './run-seeds.ts';
 
 const seeds = byLength(6, 400);
 
-test(`a mirror has one history of its source, and loses no record by itself: seeds 1 to ${seeds}`, (t) =>
+test(`a mirror holds a single history of its source and never drops records by itself: seeds 1 to ${seeds}`, (t) =>
   assertSeedsHold(t, range(1, seeds), { withData: true, withMirror: true }));

@@ -4,8 +4,8 @@ import { assertSeedsHold } from './assert-seeds-hold.ts';
 import { firstStreamsSeed } from './cluster/setup.ts';
 import { range } from './run-seeds.ts';
 
-test('no record of a share group is locked twice, lost or delivered beyond its limit, whatever fails', (t) =>
+test('under faults, no share group record is locked twice, lost or delivered beyond its limit', (t) =>
   assertSeedsHold(t, range(1, byLength(2, 300)), { withData: true, withShares: true }));
 
-test('a seed of the range of streams groups is a run of share groups too', (t) =>
+test('a seed in the streams group range also works for share groups', (t) =>
   assertSeedsHold(t, [firstStreamsSeed], { withData: true, withShares: true }));

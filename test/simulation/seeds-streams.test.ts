@@ -7,7 +7,7 @@ import { streamsPaths } from './workload/streams-process.ts';
 
 const last = firstStreamsSeed + byLength(2, 300) - 1;
 
-test(`no task of a streams group runs twice, and all run in the end: seeds ${firstStreamsSeed} to ${last}`, async () => {
+test(`no streams task runs twice, and every task eventually runs: seeds ${firstStreamsSeed} to ${last}`, async () => {
   const { failures, coverage } = await runSeeds(range(firstStreamsSeed, last), () => {}, { withData: true });
   assert.deepEqual(failures.map(describeFailure), []);
   if (byLength(false, true)) assert.deepEqual(coverage.missing(streamsPaths), []);

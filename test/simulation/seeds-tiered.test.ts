@@ -18,7 +18,7 @@ for (const { name, seeds, kind } of kinds.filter(({ seeds }) => seeds > 0)) {
     assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
 }
 
-test('an object that arrives after a newer leader has deleted its segment is no orphan: seed 85', (t) =>
+test('an object uploaded after a newer leader deleted its segment is not orphaned: seed 85', (t) =>
   assertSeedsHold(t, [85], { withData: true, withTier: true }));
 
 const ofTier = mutations.filter(({ withTier }) => withTier === true);

@@ -5,8 +5,8 @@ import { range } from './run-seeds.ts';
 
 const [last, lastOnBrokers] = byLength([2_050, 43], [10_000, 400]);
 
-test(`transactions hold in more short scenarios: seeds 2001 to ${last}`, (t) =>
+test(`transaction invariants hold in further short scenarios: seeds 2001 to ${last}`, (t) =>
   assertSeedsHold(t, range(2_001, last!), { withTransactions: true }));
 
-test(`transactions hold on whole brokers: seeds 41 to ${lastOnBrokers}`, (t) =>
+test(`transaction invariants hold on complete brokers: seeds 41 to ${lastOnBrokers}`, (t) =>
   assertSeedsHold(t, range(41, lastOnBrokers!), { withData: true, withTransactions: true }));

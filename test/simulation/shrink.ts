@@ -1,6 +1,6 @@
 import { type SimulationResult, simulate } from './simulate.ts';
 
-/** Leaves out what the failure does not need: one fault after the other, as long as the seed still fails. */
+/** Minimizes a failure by removing one fault at a time, as long as the seed still fails. */
 export async function shrink(failed: SimulationResult): Promise<Set<number>> {
   const { seed, withData, withTransactions, withDelays, withShares, withTier, withHosts, withDamage, withHandoffs } =
     failed;

@@ -41,7 +41,7 @@ import { VoterChanges } from './workload/voter-changes.ts';
 import { forgetWaits } from './world/waits.ts';
 import { World } from './world/world.ts';
 
-/** Nobody produces to it: what it may lose is not missed. */
+/** Nothing is produced to this topic, so its unclean elections lose no records. */
 const uncleanWanted = {
   name: uncleanTopic,
   numPartitions: 2,
@@ -53,13 +53,13 @@ const uncleanWanted = {
   ],
 };
 
-/** The record of a group with all of its members fits in a segment. */
+/** A segment must be able to hold the metadata record of a group with all its members. */
 const largestGroupBytes = 2_000;
 
-/** By this time, all requests of clients that are gone have been carried out. */
+/** Long enough for all requests from terminated clients to complete. */
 const settlingMs = 1_000;
 
-/** After the last fault everything is whole again within this time of the simulation. */
+/** The cluster must recover within this much simulated time after the last fault. */
 const healingMs = 60_000;
 
 export interface SimulationOptions {
@@ -67,21 +67,21 @@ export interface SimulationOptions {
   /** Numbers of faults that are left out. */
   readonly without?: ReadonlySet<number>;
   readonly echo?: (line: string) => void;
-  /** Nodes are whole brokers, with shards, and records are produced and read. */
+  /** Runs complete brokers with shards, and produces and consumes records. */
   readonly withData?: boolean;
   /** Producers use transactions: on whole brokers with `withData`, otherwise in short scenarios (./scenarios). */
   readonly withTransactions?: boolean;
   /** With `withData`: most records are delayed. */
   readonly withDelays?: boolean;
-  /** With `withData`: a share group works the records off. */
+  /** With `withData`: a share group consumes the records. */
   readonly withShares?: boolean;
-  /** With `withData`, beside any of the above: the data topic is tiered, to a bucket that fails. */
+  /** With `withData` and any of the above: the data topic is tiered to an unreliable bucket. */
   readonly withTier?: boolean;
-  /** Alone or with `withData`: nodes monitor each other's hosts, and these vanish or only seem to. */
+  /** Alone or with `withData`: nodes monitor each other's hosts, which fail or only appear to. */
   readonly withHosts?: boolean;
   /** With `withData`, alone or with transactions: the files of replicas are removed or truncated. */
   readonly withDamage?: boolean;
-  /** With `withData`, beside any of the above but `withHosts`: brokers hand partitions from shard to shard. */
+  /** With `withData` and any of the above except `withHosts`: brokers move partitions between shards. */
   readonly withHandoffs?: boolean;
   /** With `withData`, alone or with handoffs: the cluster mirrors a topic from the model of a source (./mirror). */
   readonly withMirror?: boolean;
@@ -104,21 +104,21 @@ export interface SimulationResult {
   readonly withMirror: boolean;
   readonly withDisks: boolean;
   readonly withFlips: boolean;
-  /** Null where every invariant held. */
+  /** Null if every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
   readonly coverage: Coverage;
   readonly events: number;
   readonly simulatedMs: number;
-  /** Of what happened: the same for the same seed. */
+  /** A checksum of the trace, which is always the same for a given seed. */
   readonly sum: string;
   readonly lastLines: readonly string[];
 }
 
-/** The world that runs now: to it go promises that nobody waits for and that fail. */
+/** The currently running world, which receives unhandled rejections. */
 let running: World | null = null;
 
-/** What a seed is about. */
+/** Returns the setup that a seed generates. */
 export function setupOf(seed: number, withData: boolean): Setup {
   return setupFrom(new World(seed, null).chance(), { seed, withData });
 }
@@ -132,7 +132,7 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
   return withData && options.seed >= firstStreamsSeed ? drawStreamsSetup(random) : drawSetup(random, withData);
 }
 
-/** One life of a cluster, from its seed: faults, then none, and all is well again. */
+/** Runs one seed: a phase with faults, followed by a calm phase in which the cluster must recover. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const world = new World(options.seed, options.echo ?? null);
   running = world;
@@ -172,7 +172,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   };
 }
 
-/** For the process's `unhandledRejection`: @returns whether it was a simulation's. */
+/** Handles the process's `unhandledRejection`. @returns whether a simulation was running. */
 export function failRunning(error: unknown): boolean {
   if (running === null) return false;
   running.fail(error);
@@ -185,7 +185,7 @@ class Simulation {
   readonly #world: World;
   readonly #options: SimulationOptions;
   readonly #client: AdminClient;
-  /** Nothing is changed or produced any more. */
+  /** Once set, metadata changes and produce requests stop. */
   #isQuiet = false;
   readonly #changes: TopicChanges;
   readonly #records: Records | DelayedRecords | null;
@@ -194,7 +194,7 @@ class Simulation {
   readonly #voterChanges: VoterChanges;
   readonly #tiering: Tiering | undefined;
   #naps: IdlePeriods | undefined;
-  /** Nothing is read any more. */
+  /** Once set, consumers stop as well. */
   #isSilent = false;
 
   constructor(world: World, options: SimulationOptions) {
@@ -268,7 +268,7 @@ class Simulation {
     this.#groups.calm();
     this.#transactions.calm();
     const endMs = scheduler.nowMs + healingMs;
-    // Nothing that the faults left behind may show later.
+    // Keep running to catch delayed effects of the faults.
     await scheduler.run(scheduler.nowMs + 2_000 * cluster.setup.timeScale, look);
     const before = this.#changes.acknowledged;
     const records = this.#records;
@@ -359,7 +359,7 @@ class Simulation {
     });
   }
 
-  /** Asked for until somebody has it. */
+  /** Requests the data topic until it exists. */
   #makeDataTopic(): void {
     const { nodes, brokers, setup, hasTopic } = this.cluster;
     if (hasTopic) return;
@@ -389,7 +389,7 @@ class Simulation {
     const hasGroups = setup.groups + setup.transactions > 0;
     if (hasGroups && !setup.hasOwnOffsetsTopic) topics.push({ ...internal, name: offsetsTopic });
     if (setup.transactions > 0 && !setup.hasOwnOffsetsTopic) topics.push({ ...internal, name: transactionTopic });
-    // Its records are kept elsewhere, but its leaders have work to do.
+    // The remote metadata is simulated separately, but this topic's leaders still have work to do.
     if (this.#tiering !== undefined)
       topics.push({ ...wanted, name: remoteMetadataTopic, numPartitions: 2, configs: [] });
     for (const { id } of nodes) {
@@ -411,7 +411,7 @@ class Simulation {
     this.#world.scheduler.after(random.below(changeVotersEveryMs), next);
   }
 
-  /** Now and then several in a row: replicas are still being truncated for one leader when the next is elected. */
+  /** Some moves come in bursts, so that the next leader is elected while replicas are still truncating. */
   #scheduleLeaderMoves(): void {
     const { moveLeadersEveryMs, dataPartitions } = this.cluster.setup;
     if (moveLeadersEveryMs === 0) return;
@@ -431,7 +431,7 @@ class Simulation {
     const next = (): void => {
       if (!this.#isQuiet) this.#changes.act();
       if (!this.#isSilent) this.#records?.act(!this.#isQuiet);
-      // Slow disks are to catch up in the end.
+      // Slow down in the calm phase, so that slow disks can catch up.
       const gapMs = this.#world.isCalm ? 500 : random.below(2 * this.cluster.setup.changeEveryMs);
       scheduler.after(gapMs, next);
     };

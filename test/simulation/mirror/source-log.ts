@@ -1,4 +1,4 @@
-/** The model of one partition of a mirror's source: its present log, and every batch that it ever had. */
+/** The model of one source partition: its current log, and every batch that it has ever contained. */
 import { LeaderEpochs } from '../../../engine/log/leader-epochs.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../../engine/protocol/records/control-records.ts';
@@ -11,9 +11,9 @@ export interface SourceBatch {
   readonly endOffset: number;
   readonly epoch: number;
   readonly timeMs: number;
-  /** Of all its records; null for a marker. */
+  /** The key that all records of the batch share, or null for a marker. */
   readonly key: string | null;
-  /** No two batches have the same. Null for a tombstone or a marker. */
+  /** Unique to each batch. Null for a tombstone or a marker. */
   readonly value: string | null;
   /** The batch that the log ended with when this one was appended. */
   readonly previous: SourceBatch | undefined;
@@ -38,7 +38,7 @@ export class SourceLog {
     return this.#all.get(`${epoch} ${offset}`);
   }
 
-  /** No unclean election has lost it, though retention or compaction may have removed it. */
+  /** Whether the batch has survived all unclean elections. Retention or compaction may still have removed it. */
   hasInHistory(batch: SourceBatch): boolean {
     return isBefore(batch, this.#last);
   }
@@ -85,7 +85,7 @@ export class SourceLog {
     this.epochs.truncateFromStart(offset);
   }
 
-  /** The last batches stay, as in an active segment, and so does what they replace. */
+  /** The last `keptCount` batches act as the active segment, so they and the records that they supersede are kept. */
   compact(keptCount: number, mayRemove: (tombstone: SourceBatch) => boolean): void {
     const clean = this.batches.slice(0, -keptCount);
     const newest = new Map(clean.map((batch) => [batch.key, batch]));

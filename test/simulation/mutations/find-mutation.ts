@@ -4,7 +4,7 @@ import type { Mutation } from './list.ts';
 
 export interface Found {
   readonly mutation: Mutation;
-  /** How many seeds it took; null where none found it. */
+  /** The number of seeds needed to detect the mutation, or null if none did. */
   readonly seeds: number | null;
   /** The seed that failed, and the invariant that it broke, or what else went wrong. */
   readonly seed: number | null;
@@ -15,7 +15,7 @@ export interface Found {
 const register = fileURLToPath(new URL('register.ts', import.meta.url));
 const run = fileURLToPath(new URL('../run.ts', import.meta.url));
 
-/** Runs seeds over the mutated code, in a process of its own, until one fails. Throws where they cannot run at all. */
+/** Runs seeds against the mutated code in a child process until one fails. Throws if they cannot run at all. */
 export async function findMutation(mutation: Mutation): Promise<Found> {
   const kind = kindOf(mutation);
   const parameters = ['--import', register, run, '--first', ...kind, '--seeds', `1..${mutation.seeds}`];

@@ -4,17 +4,17 @@ import { hostMutations } from '../hosts/mutations.ts';
 import { fetchSessionMutations } from './fetch-sessions.ts';
 import { sleepMutations } from './sleep.ts';
 
-/** A deliberate fault in the code: text of a module that is replaced when the module is loaded. */
+/** A deliberate bug, injected by replacing text in a module as it is loaded. */
 export interface Mutation {
   readonly name: string;
   readonly file: string;
   readonly from: string;
   readonly to: string;
-  /** How many seeds it is given to be found. */
+  /** The number of seeds within which the mutation must be detected. */
   readonly seeds: number;
-  /** Seeds of whole brokers. */
+  /** Uses seeds with complete brokers. */
   readonly withData?: boolean;
-  /** Of these only the ones with consumer groups. */
+  /** Uses only those broker seeds that have consumer groups. */
   readonly withGroups?: boolean;
   /** Uses seeds with transactions. */
   readonly withTransactions?: boolean;

@@ -1,6 +1,6 @@
 /**
- * `node test/simulation/mutations/run.ts [part of a name] [--kind transactions] [--at-once 2]`: each mutation must be found by a seed. What became
- * of it is a line in results/mutations.jsonl.
+ * `node test/simulation/mutations/run.ts [part of a name] [--kind transactions] [--at-once 2]` checks that some seed
+ * detects each mutation. Each result is written as a line to results/mutations.jsonl.
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -5,7 +5,7 @@ import { batchBaseOffset, batchNextOffset } from '../../../engine/protocol/recor
 
 const maxProducers = 1_000;
 
-/** A partition's log in memory, with the engine's own state of producers and their transactions. */
+/** An in-memory partition log that uses the engine's real producer and transaction state. */
 export class LeaderLog {
   readonly producers = new ProducerState(maxProducers);
   readonly batches: Uint8Array[] = [];
@@ -14,7 +14,7 @@ export class LeaderLog {
   highWatermark = 0;
   readonly #aborted = new TransactionIndex();
 
-  /** @param batches of the earlier leader. */
+  /** @param batches the batches inherited from the previous leader. */
   constructor(batches: readonly Uint8Array[]) {
     for (const batch of batches) this.#add(batch);
   }
@@ -52,7 +52,7 @@ export class LeaderLog {
     this.producers.highWatermarkMoved(highWatermark);
   }
 
-  /** Whole batches from the one that holds `offset` on. */
+  /** Returns whole batches, starting with the one that contains `offset`. */
   read(offset: number, upToOffset: number): Uint8Array[] {
     return this.batches.filter((batch) => batchNextOffset(batch, 0) > offset && batchBaseOffset(batch, 0) < upToOffset);
   }

@@ -11,7 +11,7 @@ const brokersWaitMs = 1_000;
 
 /** Carries requests between processes. Requests and responses may be late or lost; then the sender gets no response. */
 export class ScenarioNetwork {
-  /** One of this many messages is lost; 0 for none. */
+  /** One in this many messages is lost, or none if 0. */
   lossOneIn = 0;
   /** Machines that are isolated from all others. */
   readonly cut = new Set<number>();
@@ -52,7 +52,7 @@ export class ScenarioNetwork {
     });
   }
 
-  /** Calls of one broker to others. */
+  /** Returns the function through which a broker calls other brokers. */
   callsOf(from: ProcessLife): CallBroker {
     return (to, codecs, request, onResponse) => {
       const version = codecs.highestVersion;

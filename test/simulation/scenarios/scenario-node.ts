@@ -56,8 +56,8 @@ const peer: Peer = {
 };
 
 /**
- * The leaders that nodes know of, in the engine's columns. All scenarios share them, because making them takes longer
- * than a scenario.
+ * A node's view of the leaders, in the engine's metadata columns. Scenarios reuse the columns, because creating them
+ * takes longer than running a scenario.
  */
 class Columns {
   readonly writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
@@ -101,7 +101,7 @@ export interface ScenarioNodeOptions {
   readonly takeProducerIds: () => bigint;
 }
 
-/** One life of a node: the engine's handlers, coordinators and markers, with partitions in memory. */
+/** One incarnation of a node: the engine's handlers, coordinators and markers, with in-memory partitions. */
 export class ScenarioNode {
   readonly id: number;
   readonly life: ProcessLife;
@@ -196,7 +196,7 @@ export class ScenarioNode {
     return this.#led.get(row)?.leaderEpoch ?? -1;
   }
 
-  /** News from the controller about a partition. Late news change nothing. */
+  /** Applies a leader update from the controller. Stale updates are ignored. */
   hear(shared: SharedPartition, leader: number, leaderEpoch: number): void {
     const { row } = shared;
     const { partitions } = this.#columns.metadata;

@@ -11,24 +11,24 @@ import { validationConfig } from '../../support/samples/validation-config.ts';
 import { LeaderLog } from './leader-log.ts';
 
 const validation = validationConfig();
-/** The usual time until all replicas in sync have a batch. */
+/** The typical time for a batch to reach the whole ISR. */
 const replicationMs = 6;
 
-/** A partition from the view of the controller and of all replicas together. */
+/** The state of a partition that the controller and all replicas share. */
 export class SharedPartition {
   readonly topic: string;
   readonly index: number;
   readonly row: number;
   leader: number;
   leaderEpoch = 0;
-  /** The number of batches that every replica in sync has, so that every leader has them. */
+  /** The number of batches that the whole ISR has, and therefore every future leader. */
   committed: number;
-  /** Replicas are missing, so nothing is committed until they are back. */
+  /** Whether replicas are missing, in which case nothing is committed until they return. */
   isShort = false;
   readonly #first: readonly Uint8Array[];
   #last: LedPartition | null = null;
 
-  /** @param first the batches that it has from the beginning. */
+  /** @param first the partition's initial batches. */
   constructor(topic: string, index: number, row: number, leader: number, first: readonly Uint8Array[]) {
     this.#first = first;
     this.committed = first.length;
@@ -57,7 +57,7 @@ export class SharedPartition {
 export interface LedPartitionOptions {
   readonly shared: SharedPartition;
   readonly leaderEpoch: number;
-  /** The node has followed another leader earlier in this life. */
+  /** Whether the node has followed another leader since it started. */
   readonly hasFollowed: boolean;
   readonly host: Pick<ReplicaHost, 'checksum' | 'clock' | 'compression' | 'logger' | 'needsSubmit'>;
   readonly random: SeededRandom;

@@ -47,7 +47,7 @@ export interface ScenarioServicesOptions {
 }
 
 const idsInBlock = 10;
-/** Services that scenarios do not use are the same as in other tests of handlers. */
+/** Services that scenarios do not use come from the handler tests' fake broker. */
 const { services: others } = new FakeBroker();
 
 /** The services that handlers of transactions, offsets, produce and fetch need. */
@@ -98,7 +98,7 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
   return true;
 }
 
-/** Responds as soon as there are records, or when the time is over. */
+/** Responds as soon as there are records, or when the wait expires. */
 function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { readonly cancel: () => void } {
   const targets = call.session.ready().filter(({ row }) => row >= 0);
   let isOver = false;

@@ -23,16 +23,16 @@ const nodeIds = [1, 2, 3];
 const healingMs = 30_000;
 const settlingMs = 800;
 /**
- * Batches that a client has given up may still arrive. Late requests to end a transaction do not: in the older protocol
- * they would end the next transaction, as in Apache Kafka (KIP-890).
+ * A batch may still arrive after its client has timed out. EndTxn requests never do, because in the older protocol they
+ * would end the next transaction, as in Apache Kafka (KIP-890).
  */
 const produceWaitMs = 250;
 const clientTime: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
 
 /**
- * A short scenario of transactions among three nodes: the engine's handlers, coordinators, markers and producer state,
- * over logs in memory and a controller that only names leaders. There is no quorum, no disk and no wire, so that
- * thousands of seeds take a minute; whole brokers have seeds of their own.
+ * A short transaction scenario on three nodes. It runs the engine's handlers, coordinators, markers and producer state
+ * over in-memory logs, with a stub controller that only elects leaders. Without a quorum, disk or wire layer, thousands
+ * of seeds run in a minute. Other seeds cover complete brokers.
  */
 export class Scenario implements TransactionWorld {
   readonly world: World;
@@ -141,7 +141,7 @@ export class Scenario implements TransactionWorld {
     return this.#partitions.find((each) => each.topic === topic && each.index === index)!;
   }
 
-  /** The partitions had such ids from the beginning. */
+  /** The partitions are created with such IDs already stored. */
   async prepare(): Promise<boolean> {
     return true;
   }
@@ -242,7 +242,7 @@ export class Scenario implements TransactionWorld {
       message: object,
       timeoutMs = key === apiKey.Produce ? produceWaitMs : responseMs,
     ): Promise<Response | null> => this.#send(life, to, [key, version], message, timeoutMs);
-    /** From the view of any node, which may be out of date. */
+    /** Uses a random node's metadata, which may be stale. */
     const leaderOf = (topic: string, index: number): number => {
       const { topics: directory, partitions } = columnsOf(nodeIds[random.below(nodeIds.length)]!).metadata;
       const leader = partitions.leader(directory.partitionRow(directory.findByNameString(topic), index));
@@ -325,7 +325,7 @@ interface Scene {
   readonly scenario: Scenario;
 }
 
-/** Starts all of them at once, and returns their outcomes. */
+/** Each fault starts immediately, and returns a function that ends it. */
 const faults: readonly (readonly [name: string, begin: (scene: Scene) => () => void])[] = [
   [
     'a node ends',

@@ -19,7 +19,7 @@ export interface TierPartEnvironment {
   readonly disk: Disk;
 }
 
-/** Starts the remote thread of a node, and returns what makes the side of each of its shards. */
+/** Starts a node's remote thread, and returns a factory for each shard's side of it. */
 export function startTier(
   world: TierWorld,
   { nodeId, clock, random, logger, disk }: TierPartEnvironment,

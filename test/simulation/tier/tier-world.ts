@@ -13,7 +13,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 const failures: readonly StoreFailure[] = ['forbidden', 'full', 'throttled', 'unreachable'];
 const restartMs = 700;
 
-/** Looks whether a write has arrived, as the stores for S3 and directories do. */
+/** Verifies each write, as the S3 and directory stores do. */
 class ConfirmingBucket extends MemoryBucket {
   override async put(key: string, body: Body, signal?: StopSignal): Promise<number> {
     const sizeBytes = await super.put(key, body, signal);
@@ -23,12 +23,12 @@ class ConfirmingBucket extends MemoryBucket {
 }
 
 /**
- * The bucket and `__remote_log_metadata`, which all nodes share. Each call takes time, may fail before or after it has
- * its effect, and may be the last thing that its node does.
+ * The bucket and `__remote_log_metadata`, shared by all nodes. Each call takes time, may fail before or after taking
+ * effect, and may kill the calling node.
  */
 export class TierWorld {
   readonly bucket = new MemoryBucket();
-  /** Faults go on although the rest of the world is calm. */
+  /** Keeps injecting faults even when the rest of the world is calm. */
   isStillFaulty = false;
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
@@ -48,7 +48,7 @@ export class TierWorld {
     this.killOneIn = [40, 150, 1000][random.below(3)]!;
   }
 
-  /** What a node would know that reads the topic now. */
+  /** Returns the catalog that a node would build by reading the topic now. */
   catalog(): Catalog {
     const catalog = new Catalog();
     for (const { startOffset, values } of this.topic.partitions) {
@@ -57,7 +57,7 @@ export class TierWorld {
     return catalog;
   }
 
-  /** `clock` belongs to one life of the node, so calls of a dead process never end. */
+  /** `clock` belongs to one incarnation of the node, so a dead process's calls never complete. */
   storeOf(nodeId: number, clock: Clock): SegmentStore {
     const bucket = Object.assign(new ConfirmingBucket(() => clock.wallMs()), { contents: this.bucket.contents });
     bucket.pieceBytes = 300;

@@ -13,7 +13,7 @@ import { DataClient } from '../workload/data-client.ts';
 import { dataTopic, type Records } from '../workload/records.ts';
 import { TierWorld } from './tier-world.ts';
 
-/** What only seeds with tiered storage show. */
+/** Events that occur only in seeds with tiered storage. */
 export const tierPaths = [
   'a segment is tiered',
   'records are read from the tier',
@@ -34,8 +34,8 @@ export const tieredConfigs = [
 const settlingMs = 60_000;
 
 /**
- * Beside any workload: reads old records again and again from any broker, and checks in the end that the bucket has
- * exactly what the catalog names.
+ * Runs alongside any workload. Repeatedly reads old records from random brokers, and finally checks that the bucket
+ * contains exactly the objects in the catalog.
  */
 export class Tiering {
   readonly world: TierWorld;
@@ -55,7 +55,7 @@ export class Tiering {
     this.world = new TierWorld(cluster, cluster.world.chance(), mayKill);
   }
 
-  /** `records`: their oldest ones may be deleted. `isExact`: batches are served as they were written. */
+  /** The oldest of `records` may be deleted. With `isExact`, batches must be served exactly as written. */
   start(records: Records | null, isExact: boolean): void {
     const { scheduler } = this.cluster.world;
     const deletes = this.random.oneIn(2) ? records : null;
@@ -68,7 +68,7 @@ export class Tiering {
     scheduler.after(1000, next);
   }
 
-  /** After all other checks: the bucket has no orphans, and nothing is left of the topic once that is deleted. */
+  /** Runs last. Checks that the bucket has no orphans, and that deleting the topic leaves nothing behind. */
   async finish(look: () => void): Promise<void> {
     const { scheduler } = this.cluster.world;
     this.isOver = true;

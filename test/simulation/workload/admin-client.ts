@@ -6,14 +6,14 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import { codecsOf } from './codecs.ts';
 
-/** Connections of clients come from a machine of their own. */
+/** Clients connect from a separate machine. */
 export const clientNodeId = 1000;
 const timeoutMs = 3_000;
 
-/** The response, or null where none came: the outcome is not known. */
+/** Receives the response, or null if none arrived and the outcome is unknown. */
 export type ResponseCallback = (response: object | null) => void;
 
-/** Asks controllers as an administrator's tool would, by the one it thinks to be active. */
+/** Sends admin requests to the controller that it believes to be active. */
 export class AdminClient {
   readonly #cluster: Cluster;
   readonly #life = new ProcessLife(clientNodeId, 1);

@@ -4,7 +4,7 @@ import { Writer } from '../../../engine/protocol/writer.ts';
 import { type Assignment, lastingNameOf } from '../checkers/group-events.ts';
 import { dataTopic } from './records.ts';
 
-/** What members say of themselves: as consumers do, so that brokers know what they subscribe to. */
+/** Members send real consumer subscription metadata, so that brokers know their topics. */
 export const subscription = subscriptionTo(dataTopic);
 
 function subscriptionTo(topic: string): Uint8Array {
@@ -14,7 +14,7 @@ function subscriptionTo(topic: string): Uint8Array {
   return writer.toBytes().slice();
 }
 
-/** Deals the partitions to all members in turn. */
+/** Assigns the partitions round-robin. */
 export function assign(serial: number, { memberId, members }: JoinGroupResponse, partitionCount: number): Assignment {
   const names = members.map((member) => lastingNameOf({ ...member, instanceId: member.groupInstanceId }));
   const partitions = new Map(names.map((name): [string, number[]] => [name, []]));
@@ -24,7 +24,7 @@ export function assign(serial: number, { memberId, members }: JoinGroupResponse,
   return { serial, leaderId: memberId, partitions };
 }
 
-/** As each member gets it, by the ids that the coordinator knows. */
+/** Encodes each member's assignment, with the member IDs that the coordinator knows. */
 export function* assignmentBytes(
   { serial, partitions }: Assignment,
   { members }: JoinGroupResponse,
@@ -35,7 +35,7 @@ export function* assignmentBytes(
   }
 }
 
-/** An assignment of nothing, which nobody makes here, has serial 0. */
+/** Empty assignment bytes, which no leader here produces, decode as serial 0. */
 export function readAssignment(bytes: Uint8Array): { readonly serial: number; readonly partitions: readonly number[] } {
   const [serial = 0, ...partitions] = new TextDecoder().decode(bytes).split(' ').map(Number);
   return { serial, partitions };

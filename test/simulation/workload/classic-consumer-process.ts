@@ -18,12 +18,12 @@ const times = { sessionTimeoutMs: 2_000, rebalanceTimeoutMs: 3_000 };
 const responseMs = 3 * times.rebalanceTimeoutMs;
 
 /**
- * A consumer of the classic protocol in a group that also has members of the new one. It gives up all partitions before
- * it joins again, and some of its commits come after that.
+ * A classic consumer in a group that also has consumer protocol members. It revokes all partitions before rejoining,
+ * and some of its commits arrive after that.
  */
 export class ClassicConsumerProcess extends ClassicMember {
   #owned: readonly number[] = [];
-  /** The last generation in which it had its assignment. */
+  /** The last generation in which the member received an assignment. */
   #generationBefore = -1;
 
   async run(): Promise<void> {
@@ -59,7 +59,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     }
   }
 
-  /** A commit that was sent before the rebalance, and comes after it. */
+  /** Simulates a commit that is sent before a rebalance and arrives after it. */
   async #commitLate(before: GroupMember, kept: readonly number[]): Promise<void> {
     const code = await commitOffsets(this.options, this.client, before, kept);
     if (code === 0) this.options.cluster.world.coverage.count('a commit crosses a rebalance of a migrating group');
@@ -81,7 +81,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     if (this.#owned.length > 0) this.#refused(await this.client.readOffsets(this.#owned));
   }
 
-  /** Deals the partitions to all members in turn. */
+  /** Assigns the partitions round-robin. */
   #assign(memberIds: readonly string[]): object[] {
     const all = Array.from({ length: this.options.group.partitions }, (_, partition) => partition);
     return memberIds.map((memberId, index) => {

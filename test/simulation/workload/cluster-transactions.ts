@@ -11,12 +11,12 @@ import { PartitionMoves } from './reassignments.ts';
 import { storeId } from './stored-ids.ts';
 import type { ClientWays, TransactionWorld } from './transaction-world.ts';
 
-/** Only a client of this name may write to internal topics. */
+/** Only this client ID may write to internal topics. */
 const adminClientId = '__admin_client';
 /** Lower numbers belong to other clients on the same machine, and higher ones to producers. */
 const firstLife = 9_000;
 
-/** Whole brokers from the view of transactional clients. */
+/** Adapts a cluster of complete brokers for transactional clients. */
 export function transactionWorldOf(cluster: Cluster, client: AdminClient): TransactionWorld {
   const { world, setup, network } = cluster;
   // Without transactions, this must not change the random numbers that others draw.

@@ -9,7 +9,7 @@ interface Codecs {
 
 const loaded = new Map<number, Codecs>();
 
-/** Before the first simulation: modules come from the real disk, whose time is not the simulation's. */
+/** Load all codecs up front, because imports use the real disk, which runs outside simulated time. */
 for (const row of apiTable) {
   const [request, response] = await Promise.all([row.loadRequest(), row.loadResponse()]);
   loaded.set(row.key, { request, response });

@@ -8,36 +8,32 @@ import { dataTopic } from './records.ts';
 
 const heartbeatVersion = 1;
 const joining = 0;
-/** Epochs for leaving. A static member that leaves for a while keeps its partitions. */
+/** The member epochs for leaving. A static member that leaves temporarily keeps its partitions. */
 const leaving = { forGood: -1, forAWhile: -2 } as const;
-/** How long a member may take to give partitions up. Some restart while that time ends. */
+/** How long a member may take to revoke partitions. Some members restart just as this timeout expires. */
 const rebalanceTimeouts = [3_000, 300] as const;
-/** The session of the brokers here, by the fastest clock of a machine. */
+/** The brokers' session timeout, as measured by the fastest clock. */
 const shortestSessionMs = 1_500 / 2;
 
-/** After these errors the member joins again, because others have its partitions. */
+/** After these errors, the member has lost its partitions and must rejoin. */
 const fencing: readonly (number | null)[] = [
   errorCode.UNKNOWN_MEMBER_ID,
   errorCode.FENCED_MEMBER_EPOCH,
   errorCode.GROUP_ID_NOT_FOUND,
 ];
 
-/**
- * A member of a group of the consumer protocol (KIP-848). The coordinator assigns partitions; members give up and take
- * them.
- */
+/** A consumer protocol member (KIP-848), which revokes and takes on partitions as the coordinator assigns them. */
 export class ConsumerProcess extends MemberProcess {
   readonly #rebalanceTimeoutMs: number;
   #epoch = joining;
-  /** The partitions that it consumes. */
   #owned: readonly number[] = [];
-  /** The id of their topic, as the coordinator has named it. */
+  /** The topic ID from the coordinator's assignment. */
   #topicId = '';
-  /** The coordinator does not have the member's full data yet. */
+  /** Whether the next heartbeat must include all fields. */
   #isNews = true;
-  /** The partitions that it gave up since its last heartbeat. */
+  /** The partitions revoked since the last heartbeat. */
   #givenUp: readonly number[] = [];
-  /** It also subscribes to a topic that does not exist. */
+  /** Whether the member also subscribes to a nonexistent topic. */
   #hasMoreTopics = false;
   /** When the last heartbeat that got a response was sent. */
   #heardMs = 0;
@@ -49,7 +45,7 @@ export class ConsumerProcess extends MemberProcess {
     this.#rebalanceTimeoutMs = rebalanceTimeouts[random.below(2)]!;
   }
 
-  /** The epoch that it has reached; -1 before it has one. */
+  /** The member epoch, or -1 until there is one. */
   get generation(): number {
     return this.#epoch === joining || this.#isNews ? -1 : this.#epoch;
   }
@@ -80,7 +76,7 @@ export class ConsumerProcess extends MemberProcess {
     return this.memberIn(this.#epoch);
   }
 
-  /** The group gets a new epoch: by another subscription, or because the member leaves and returns. */
+  /** Bumps the group epoch, either by changing the subscription or by leaving and rejoining. */
   async #change(): Promise<void> {
     const { instanceId, random } = this.options;
     if (instanceId !== null || random.oneIn(2)) {
@@ -94,7 +90,7 @@ export class ConsumerProcess extends MemberProcess {
     this.#joinAgain();
   }
 
-  /** Before it reports what it has given up, another member may leave, or the member may restart. */
+  /** Delays acknowledging a revocation. Meanwhile, another member may leave or this one may restart. */
   async #dawdle(): Promise<void> {
     const { cluster, group, instanceId, random } = this.options;
     const { checkers, coverage, isCalm, scheduler } = cluster.world;
@@ -159,7 +155,7 @@ export class ConsumerProcess extends MemberProcess {
     return this.#reconcile(assigned);
   }
 
-  /** First gives up partitions, with their offsets, and reports that. Then it may take new ones. */
+  /** Commits and revokes partitions and acknowledges that, before taking on any new ones. */
   async #reconcile(assigned: readonly number[]): Promise<number | null> {
     const { cluster, group } = this.options;
     const { checkers, coverage, scheduler, trace } = cluster.world;

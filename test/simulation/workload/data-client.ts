@@ -29,7 +29,7 @@ const produceVersion = 12;
 const fetchVersion = 12;
 const produceTimeoutMs = 2_000;
 
-/** Produces and fetches over connections, as clients do. What comes back null got no response. */
+/** Produces and fetches over simulated connections. A null result means that there was no response. */
 export class DataClient {
   readonly #cluster: Cluster;
   readonly #life = new ProcessLife(clientNodeId, 2);
@@ -98,13 +98,13 @@ export class DataClient {
     this.#client(to).send(21, 2, writer.toBytes(), produceTimeoutMs, () => {});
   }
 
-  /** The next request to this node makes a new connection. */
+  /** The next request to this node opens a new connection. */
   disconnect(from: number): void {
     this.#clients.get(from)?.close();
     this.#clients.delete(from);
   }
 
-  /** A request that ends earlier without a response was given up by this client. */
+  /** If a request ends sooner without a response, this client has abandoned it. */
   #noteIfLate(from: number, topic: string, index: number, sentMs: number): void {
     const isLate = this.#clock.monotonicMs() - sentMs > produceTimeoutMs / 2;
     if (isLate) this.#noteCode(from, topic, index, errorCode.REQUEST_TIMED_OUT);

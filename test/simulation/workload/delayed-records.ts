@@ -21,28 +21,28 @@ const longestDelayMs = 3_000;
 
 interface Sent {
   readonly partition: number;
-  /** Not before this time of the simulation; 0 for a plain record. */
+  /** The earliest delivery time on the simulation's clock, or 0 for a plain record. */
   readonly dueMs: number;
-  /** Once it is acknowledged: where and by which node. */
+  /** The offset and the acknowledging leader, once the record is acknowledged. */
   offset: number | null;
   leader: number;
 }
 
 interface PartitionModel {
-  /** What the consumer was given, by value: in its first reading, and in the present one. */
+  /** The consumed records by value: `ever` as first read, and `seen` in the current pass. */
   readonly ever: Map<string, SeenRecord>;
   readonly seen: Set<string>;
   nextRead: number;
   isReading: boolean;
-  /** The end of the log in the last response. */
+  /** From the last fetch response. */
   highWatermark: number;
   nextSequence: number;
   isInsisting: boolean;
 }
 
 /**
- * Takes the place of `Records`: producers send records with delays among plain ones, and a consumer must get each once,
- * none early, and all in the end.
+ * Replaces `Records` with a mix of delayed and plain records. A consumer must eventually receive each record exactly
+ * once, and never early.
  */
 export class DelayedRecords {
   acknowledged = 0;
@@ -50,7 +50,7 @@ export class DelayedRecords {
   private readonly client: DataClient;
   private readonly random: SeededRandom;
   private readonly leaders: PartitionLeaders;
-  /** Brokers keep time by their own clocks, so nothing can be said about "early" where these jump. */
+  /** Brokers use their own clocks, so early delivery cannot be checked if those clocks jump. */
   private readonly hasTrueClocks: boolean;
   private readonly sent = new Map<string, Sent>();
   private readonly partitions: PartitionModel[];
@@ -75,7 +75,7 @@ export class DelayedRecords {
     for (const [each, model] of this.partitions.entries()) if (!model.isReading) this.read(each, model);
   }
 
-  /** The partition's own producer sends its batch until it is acknowledged; while it does, others send once. */
+  /** The partition's main producer retries until its batch is acknowledged. Meanwhile, other producers send once. */
   private produce(index: number, model: PartitionModel): void {
     const { scheduler, coverage } = this.cluster.world;
     const records = Array.from({ length: 1 + this.random.below(3) }, () => this.newRecord(index));
@@ -167,7 +167,7 @@ export class DelayedRecords {
     return this.partitions.map(({ nextRead }) => nextRead);
   }
 
-  /** The consumer has all that was acknowledged, and its position is at the end: it has no lag. */
+  /** Whether the consumer has received all acknowledged records and has no lag. */
   get isRead(): boolean {
     return this.missing().length === 0 && this.partitions.every((model) => model.nextRead === model.highWatermark);
   }
@@ -177,7 +177,7 @@ export class DelayedRecords {
     return `lost or delayed for ever: ${this.missing().slice(0, 10)}; read up to ${positions}`;
   }
 
-  /** Each record names the offset that its producer was told. */
+  /** Checks that each record refers to the offset that was returned to its producer. */
   check(): void {
     for (const [value, { partition, offset }] of this.sent) {
       const record = this.partitions[partition]!.ever.get(value);
@@ -186,7 +186,7 @@ export class DelayedRecords {
     }
   }
 
-  /** Acknowledged, or read before. */
+  /** Returns the values that were acknowledged or read earlier, but not seen in the current pass. */
   private missing(): string[] {
     const isMissing = ([value, { partition, offset }]: [string, Sent]): boolean => {
       const { ever, seen } = this.partitions[partition]!;

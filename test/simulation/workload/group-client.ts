@@ -8,11 +8,11 @@ import { keyTypes, ProcessConnections, responseMs } from './process-connections.
 import { dataTopic } from './records.ts';
 
 export interface ClientResponse<Response> {
-  /** Null: no response, so the outcome is unknown. */
+  /** Null if there was no response, so the outcome is unknown. */
   readonly response: Response | null;
   /**
-   * The coordinator that responded had the group from before the request until now. One that does not know yet that it
-   * is deposed responds from its memory what may be old, as Apache Kafka's coordinators do.
+   * Whether the broker was the group's coordinator for the whole request. As in Apache Kafka, a coordinator that has
+   * not learned of its replacement may respond with stale state.
    */
   readonly isFresh: boolean;
 }
@@ -24,7 +24,10 @@ export function offsetFetchOf(groupId: string, partitionIndexes: readonly number
   return { groups: [{ groupId, memberId: null, memberEpoch: -1, topics }], requireStable: true };
 }
 
-/** One process's way to its group's coordinator, by connections of its own: who waits for others holds up what comes behind. */
+/**
+ * A process's client for its group coordinator. It has its own connections, because a waiting request blocks the ones
+ * behind it.
+ */
 export class GroupClient {
   coordinator = -1;
   readonly #cluster: Cluster;
@@ -45,7 +48,7 @@ export class GroupClient {
     this.coordinator = await this.#connections.findCoordinator(keyTypes.group, this.#groupId);
   }
 
-  /** Asks the coordinator that it knows. A process that is gone never hears of it. */
+  /** Sends a request to the last known coordinator. Never resolves if the process dies. */
   async ask<Response>(
     key: number,
     version: number,
@@ -61,13 +64,13 @@ export class GroupClient {
     return { response, isFresh: isSame && leader === this.coordinator && known === leaderEpoch };
   }
 
-  /** The committed offsets of partitions of the data topic, when no open transaction can change them. */
+  /** Fetches stable committed offsets for partitions of the data topic. */
   fetchOffsets(partitionIndexes: readonly number[]): Promise<ClientResponse<OffsetFetchResponse>> {
     const message = offsetFetchOf(this.#groupId, partitionIndexes);
     return this.ask<OffsetFetchResponse>(apiKey.OffsetFetch, offsetFetchVersion, message);
   }
 
-  /** @returns the error code of the response, null for none. What was read is looked at by the checkers. */
+  /** Passes the fetched offsets to the checkers. @returns the error code, or null for no response. */
   async readOffsets(partitionIndexes: readonly number[]): Promise<number | null> {
     const groupId = this.#groupId;
     const { checkers, scheduler } = this.#cluster.world;
@@ -75,7 +78,7 @@ export class GroupClient {
     const { response, isFresh } = await this.fetchOffsets(partitionIndexes);
     const group = response?.groups[0];
     if (group === undefined || group.errorCode !== 0) return group?.errorCode ?? null;
-    // From a coordinator that was none any more: asked again, as if it had said so.
+    // Retry if the coordinator was stale, as if it had returned NOT_COORDINATOR.
     if (!isFresh) return null;
     const partitions = group.topics[0]?.partitions ?? [];
     const offsets = new Map(partitions.map((each) => [each.partitionIndex, Number(each.committedOffset)]));

@@ -10,11 +10,11 @@ const rebalanceTimeoutMs = 3_000;
 /** A join completes when all members have joined or timed out. */
 const joinResponseMs = 3 * rebalanceTimeoutMs;
 
-/** A process of a consumer group (the classic protocol): joins, commits offsets of what it is assigned, and joins again. */
+/** A classic protocol member that joins, commits offsets for its assigned partitions, and rejoins. */
 export class GroupProcess extends ClassicMember {
   readonly #sessionTimeoutMs: number;
   readonly #joinVersion: number;
-  /** When it first asked to join with the id that it has, and when it had. */
+  /** When the member first sent JoinGroup with its current ID, and when that join completed. */
   #joinSentMs = -1;
   #joinedMs = -1;
   #partitions: readonly number[] = [];
@@ -114,7 +114,7 @@ export class GroupProcess extends ClassicMember {
 
   async #beat(): Promise<number | null> {
     const code = await this.heartbeat();
-    // What was consumed is committed before the partitions are given up.
+    // Commit the consumed offsets before revoking the partitions.
     if (code === errorCode.REBALANCE_IN_PROGRESS && this.#partitions.length > 0) await this.#commit();
     return code;
   }
@@ -123,7 +123,7 @@ export class GroupProcess extends ClassicMember {
     return commitOffsets(this.options, this.client, this.member, this.#partitions);
   }
 
-  /** What a consumer does about a rejection. */
+  /** Handles an error as a real consumer would. */
   async #refused(code: number | null, isRebalancing: boolean): Promise<void> {
     const { cluster, random, group } = this.options;
     switch (code) {
@@ -137,7 +137,7 @@ export class GroupProcess extends ClassicMember {
         return;
       }
       case errorCode.COORDINATOR_LOAD_IN_PROGRESS:
-      // The broker has not heard of the topic yet.
+      // The broker's metadata does not include the topic yet.
       case errorCode.UNKNOWN_TOPIC_OR_PARTITION:
         await this.client.sleep(20 + random.below(100));
         return;

@@ -11,17 +11,17 @@ import { GroupModel, type MemberProcess } from './member-process.ts';
 import { PartitionMoves } from './reassignments.ts';
 import { StreamsProcess } from './streams-process.ts';
 
-/** Lives of the client's machine before this number are other clients. */
+/** Lower numbers belong to other clients on the same machine. */
 const firstLife = 10;
 
 interface Place {
   readonly group: GroupModel;
   readonly instanceId: string | null;
-  /** Whoever has it now. Others may have had it, and not know that they are replaced. */
+  /** The current process. Earlier ones may still be running, unaware that they have been replaced. */
   process: MemberProcess | null;
 }
 
-/** Consumer groups whose processes come, go, die and fall silent while all else goes wrong, too. */
+/** Consumer groups whose members join, leave, crash and pause during the cluster's other faults. */
 export class Groups {
   readonly #cluster: Cluster;
   readonly #random: SeededRandom;
@@ -38,7 +38,7 @@ export class Groups {
   constructor(cluster: Cluster, client: AdminClient) {
     const { groups, dataPartitions, areStreams = false } = cluster.setup;
     this.#cluster = cluster;
-    // Where there are no groups, others draw what they would without them.
+    // Without groups, this must not change the random numbers that other components draw.
     const random = groups === 0 ? new SeededRandom(0) : cluster.world.chance();
     this.#random = random;
     this.#moves = new PartitionMoves(cluster, client, random);
@@ -69,7 +69,7 @@ export class Groups {
     });
   }
 
-  /** One partition of `__consumer_offsets`, with all of its groups. */
+  /** Moves one partition of `__consumer_offsets`, and thus all its groups. */
   #moveCoordinator(): void {
     this.#moves.act(offsetsTopic, this.#random.below(this.#cluster.setup.groupPartitions));
   }
@@ -116,7 +116,7 @@ export class Groups {
     );
   }
 
-  /** A static member that was to leave may join late, fence the process that began with the calm, and then leave. */
+  /** A departing static member may join late, fence the process started for the calm phase, and then leave. */
   #ended(process: MemberProcess, place: Place): void {
     const hasTakenPlace = place.instanceId !== null && process.isLeaving && place.process?.isOver === true;
     if (this.#cluster.world.isCalm && hasTakenPlace) this.#begin(place);
@@ -130,7 +130,7 @@ export class Groups {
     }
   }
 
-  /** Nobody comes or goes any more, and every place is taken. */
+  /** Stops membership changes, and ensures that every place has a running process. */
   calm(): void {
     this.#endDoubles();
     for (const place of this.#places) {
@@ -140,7 +140,7 @@ export class Groups {
     this.#commitsBefore = this.#groups.map(({ commits }) => commits);
   }
 
-  /** Each group is in one generation, with all of its processes, and commits are acknowledged. */
+  /** Whether all members of each group are in the same generation, and their commits succeed. */
   get isStable(): boolean {
     return this.#groups.every((group, index) => {
       const generations = [...this.#processes]
@@ -156,13 +156,13 @@ export class Groups {
     return living.map(({ options, generation }) => `${options.clientId} is in generation ${generation}`).join(', ');
   }
 
-  /** Everybody dies, and others are to know what was committed. */
+  /** Kills all members and moves a coordinator, whose successor must then have the committed offsets. */
   stop(): void {
     for (const process of this.#processes) process.end();
     if (this.#places.length > 0) this.#moveCoordinator();
   }
 
-  /** What is committed is read once more, and looked at by the checkers. */
+  /** Fetches all committed offsets once more for the checkers. */
   readAll(): void {
     for (const group of this.#groups) {
       this.#toRead++;

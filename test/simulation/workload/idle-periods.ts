@@ -4,7 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { dataTopic, type Records, topicOf, uncleanTopic } from './records.ts';
 
-/** What only seeds show in which partitions are idle after a short time. */
+/** Events that occur only in seeds with a short idle timeout for partitions. */
 export const sleepPaths = [
   'a follower with records falls asleep',
   'a leader with records falls asleep',
@@ -23,18 +23,18 @@ interface Seen {
   readonly isInSync: boolean;
 }
 
-/** Leaves partitions of the data topic alone for long enough that they fall asleep, and watches them do so. */
+/** Leaves data partitions idle for long enough to fall asleep, and checks that they do. */
 export class IdlePeriods {
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
-  /** For each partition: when its next nap begins, and when that ends. */
+  /** The start and end of each partition's next idle period. */
   private readonly naps: { fromMs: number; untilMs: number }[];
   private readonly seen = new Map<string, Seen>();
 
   constructor(cluster: Cluster, random: SeededRandom) {
     this.cluster = cluster;
     this.random = random;
-    // Some get their first record when faults have come and gone.
+    // Some partitions only get their first record after several faults.
     this.naps = Array.from({ length: cluster.setup.dataPartitions }, () => ({
       fromMs: 0,
       untilMs: random.oneIn(2) ? random.below(cluster.setup.faultsMs) : 0,
@@ -60,7 +60,7 @@ export class IdlePeriods {
     this.cluster.world.scheduler.after(lookEveryMs, () => this.watch());
   }
 
-  /** When all is calm: every replica falls asleep in sync, and a record wakes them all without a change of the ISR. */
+  /** Checks in the calm phase that all replicas fall asleep in sync, and a record wakes them without an ISR change. */
   async check(records: Records, look: () => void): Promise<void> {
     const { cluster } = this;
     const { scheduler, partitions, coverage } = cluster.world;
@@ -73,7 +73,7 @@ export class IdlePeriods {
       records.produceAt(before.leader, index, (responded) => (code = responded));
       await scheduler.run(scheduler.nowMs + waitTimeoutMs, look, () => code !== undefined);
       const after = partitions.newest(index)!;
-      // The controller may have given the lead back to the preferred replica.
+      // The controller may have moved leadership back to the preferred replica.
       if (after.leaderEpoch !== before.leaderEpoch) continue;
       if (code !== 0 || after.partitionEpoch !== before.partitionEpoch) {
         throw new InvariantViolated('a record wakes all replicas', `${index}: code ${code}, in sync ${after.isr}`);

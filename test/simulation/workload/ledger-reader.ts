@@ -42,7 +42,7 @@ export class LedgerReader {
   /** The next offsets to read. */
   readonly ends: number[];
   readonly #options: LedgerReaderOptions;
-  /** The ends of the committed records, and of all records, from the last responses. */
+  /** The offsets from each partition's last fetch response. */
   readonly #told: { lastStableOffset: number; highWatermark: number }[];
 
   constructor(options: LedgerReaderOptions) {
@@ -120,7 +120,7 @@ export class LedgerReader {
   }
 }
 
-/** The producers whose transactions are aborted, from batch to batch of one response. */
+/** Tracks which producers are in an aborted transaction while iterating over a response's batches. */
 class AbortedProducers {
   readonly #open = new Set<bigint>();
   readonly #waiting: AbortedTransaction[];

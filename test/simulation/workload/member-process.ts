@@ -6,17 +6,17 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import { GroupClient } from './group-client.ts';
 
-/** What the processes of one group share, though none of them knows of it. */
+/** The test's view of a group, which is shared by its processes but hidden from the simulated clients. */
 export class GroupModel {
   readonly id: string;
-  /** Of the topic that they consume. */
+  /** The partition count of the consumed topic. */
   readonly partitions: number;
-  /** Who was an instance last. */
+  /** The latest member with each instance ID. */
   readonly instances = new Map<string, GroupMember>();
-  /** It has members of both protocols. When it becomes a classic group and back, its epochs may begin again. */
+  /** Whether the group mixes both protocols. Its epochs may restart when it converts to a classic group and back. */
   isMigrating = false;
   readonly processes: MemberProcess[] = [];
-  /** Commits that were acknowledged. */
+  /** The number of acknowledged commits. */
   commits = 0;
   #last = 0;
 
@@ -25,7 +25,7 @@ export class GroupModel {
     this.partitions = partitions;
   }
 
-  /** A number that nobody had: every offset and every assignment is known by its own. */
+  /** Returns a unique number to identify a committed offset or an assignment. */
   next(): number {
     return ++this.#last;
   }
@@ -40,11 +40,11 @@ export interface ProcessOptions {
   readonly instanceId: string | null;
 }
 
-/** A member of a group, by either protocol. */
+/** A group member that uses either protocol. */
 export abstract class MemberProcess {
   readonly options: ProcessOptions;
   isLeaving = false;
-  /** -1 while it has no assignment. */
+  /** -1 while the member has no assignment. */
   abstract readonly generation: number;
   protected readonly client: GroupClient;
   protected memberId = '';
@@ -78,7 +78,7 @@ export abstract class MemberProcess {
   }
 }
 
-/** A member by the classic protocol. */
+/** A member that uses the classic protocol. */
 export abstract class ClassicMember extends MemberProcess {
   override generation = -1;
 

@@ -27,8 +27,8 @@ export class PartitionLeaders {
   }
 
   /**
-   * The epoch in which a node leads, by the newest metadata; -1 if it does not lead. A deposed leader that does not
-   * know it yet may lack later records.
+   * Returns the node's leader epoch in the latest metadata, or -1 if it is not the leader. A stale leader may lack
+   * later records.
    */
   termOf(partition: number, nodeId: number): number {
     const { leader, leaderEpoch } = this.#cluster.world.leaders.of(partition);

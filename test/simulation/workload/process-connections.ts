@@ -35,7 +35,7 @@ export class ProcessConnections {
     return new Promise((resolve) => void this.clock.schedule(delayMs, resolve));
   }
 
-  /** Asks brokers, which may be out of date, until one knows the response. */
+  /** Queries brokers, whose metadata may be stale, until one returns a coordinator. */
   async findCoordinator(keyType: number, key: string): Promise<number> {
     const { brokers } = this.#cluster;
     for (;;) {

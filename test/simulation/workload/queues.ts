@@ -18,7 +18,7 @@ import { PartitionMoves } from './reassignments.ts';
 import { Records, topicOf } from './records.ts';
 import { ShareProcess, shareGroup } from './share-process.ts';
 
-/** What only seeds with a share group show. */
+/** Events that occur only in seeds with a share group. */
 export const sharePaths = [
   'a record is delivered',
   'a record is delivered again',
@@ -55,8 +55,8 @@ export function drawShareSetup(random: SeededRandom): Setup {
 }
 
 /**
- * Records that a share group works off, while its members die and stall and its coordinator moves. In the end each
- * record is accepted or a dead letter. The dead-letter topic may come late.
+ * A share group consumes records while its members crash and stall and its coordinator moves. Every record must
+ * eventually be accepted or dead-lettered. The dead-letter topic may be created late.
  */
 export class Queues extends Records {
   private readonly cluster: Cluster;
@@ -106,7 +106,7 @@ export class Queues extends Records {
     return `${super.whatIsMissing()}; neither accepted nor a dead letter: ${lost.join(', ')}`;
   }
 
-  /** Members come when every broker knows the group's configuration. */
+  /** Starts the members once every broker has the group's configuration. */
   private begin(): void {
     const { brokers, leader } = this.cluster;
     const hasConfig = ({ resourceConfigs }: Shard): boolean =>
@@ -155,7 +155,7 @@ export class Queues extends Records {
     if (topic === undefined) {
       const configs = [
         { name: 'errors.deadletterqueue.group.enable', value: 'true' },
-        // Letters have the time of the broker that writes them, and two clocks may have jumped apart.
+        // Dead letters are timestamped by the broker that writes them, and broker clocks may have jumped apart.
         { name: 'message.timestamp.after.max.ms', value: '7200000' },
       ];
       const topics = [{ name: deadLetterTopic, numPartitions: 1, replicationFactor: 3, configs }];

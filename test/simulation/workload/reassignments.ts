@@ -7,7 +7,7 @@ import { topicOf } from './records.ts';
 const timeoutMs = 2_000;
 const preferred = 0;
 
-/** Moves partitions as an administrator who balances brokers: to another leader, or to others. */
+/** Moves partitions to another leader or to other brokers, like an administrator balancing the cluster. */
 export class PartitionMoves {
   readonly #cluster: Cluster;
   readonly #client: AdminClient;
@@ -35,7 +35,7 @@ export class PartitionMoves {
     });
   }
 
-  /** The same, of which another is preferred. */
+  /** Rotates the replicas, so that a different one is the preferred leader. */
   #turned(replicas: readonly number[]): number[] {
     const by = 1 + this.#random.below(Math.max(1, replicas.length - 1));
     return replicas.map((_, index) => replicas[(index + by) % replicas.length]!);

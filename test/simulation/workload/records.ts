@@ -13,22 +13,22 @@ import type { DataClient, Fetched } from './data-client.ts';
 import { PartitionLeaders } from './partition-leaders.ts';
 
 export const dataTopic = 'data';
-/** Its leaders may be elected out of replicas that are not in sync. */
+/** A topic with unclean leader election enabled. */
 export const uncleanTopic = 'unclean';
 const invariant = 'acknowledged records stay';
 
 interface PartitionModel {
-  /** What was acknowledged, by offset. */
+  /** Acknowledged values by offset. */
   readonly acknowledged: Map<number, string>;
-  /** What a consumer was given, by offset. */
+  /** Consumed values by offset. */
   readonly read: Map<number, string>;
   nextRead: number;
-  /** DeleteRecords was asked for up to here. */
+  /** The highest offset requested in DeleteRecords. */
   deletedBelow: number;
   isReading: boolean;
-  /** Of the last fetch; null: it got no response. */
+  /** The error code of the last fetch, or null if it got no response. */
   lastError: number | null;
-  /** Of the partition's own producer, whose batches are sent until they are acknowledged. */
+  /** The next sequence number of the partition's main producer, which retries until it is acknowledged. */
   nextSequence: number;
   isInsisting: boolean;
 }
@@ -42,10 +42,10 @@ const retriable: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.KAFKA_STORAGE_ERROR,
 ]);
-/** Producers of one batch have ids from here on. */
+/** The first producer ID for producers that send only one batch. */
 const firstBriefProducer = 1_000;
 
-/** Produces numbered records with acks=all, reads as a consumer does, and knows what must be there for ever. */
+/** Produces numbered records with acks=all, consumes them, and tracks which ones must never be lost. */
 export class Records {
   readonly #cluster: Cluster;
   readonly #client: DataClient;
@@ -54,7 +54,7 @@ export class Records {
   readonly #leaders: PartitionLeaders;
   #next = 0;
   acknowledged = 0;
-  /** Partitions that are left alone at the moment, while others are produced to. */
+  /** Whether a partition is currently being kept idle. */
   isLeftAlone: (index: number) => boolean = () => false;
 
   constructor(cluster: Cluster, client: DataClient, random: SeededRandom, partitions: number) {
@@ -76,7 +76,7 @@ export class Records {
     }
   }
 
-  /** A batch to one partition, if that is wanted; and each partition is read on. */
+  /** Produces a batch to one partition if `mayProduce`, and continues consuming all partitions. */
   act(mayProduce: boolean): void {
     const index = this.#random.below(this.#partitions.length);
     const chosen = this.#partitions[index]!;
@@ -89,7 +89,7 @@ export class Records {
     }
   }
 
-  /** One batch to this node, over a new connection: nothing tells an idle one that a power failure has ended it. */
+  /** Produces one batch over a new connection, because an idle one cannot detect that its peer lost power. */
   produceAt(nodeId: number, index: number, onResponse: (code: number) => void): void {
     this.#client.disconnect(nodeId);
     const values = this.#newValues();
@@ -97,14 +97,14 @@ export class Records {
     this.#send(index, this.#partitions[index]!, values, records, onResponse, nodeId);
   }
 
-  /** A batch of a producer of its own, which no replica that has it may forget; it is not sent again. */
+  /** Sends one batch from a new producer, without retries. Every replica with the batch must retain that producer. */
   #produce(index: number, model: PartitionModel): void {
     const values = this.#newValues();
     const producerId = firstBriefProducer + this.#next;
     this.#send(index, model, values, batchOf(values, producerId, 0), () => {});
   }
 
-  /** A batch that is sent until it is acknowledged. */
+  /** Sends a batch, and retries until it is acknowledged. */
   #insist(index: number, model: PartitionModel): void {
     const { scheduler, leaders } = this.#cluster.world;
     const values = this.#newValues();
@@ -118,7 +118,7 @@ export class Records {
           model.isInsisting = false;
           return;
         }
-        // Who does not know yet that it leads no longer may lack what came before.
+        // A stale leader may lack the producer's earlier batches.
         const isOfLeader = by === asked.leader && leaders.of(index).leaderEpoch === asked.leaderEpoch;
         if (isOfLeader && !retriable.has(code)) {
           throw new InvariantViolated('a producer may send again', `${errorName(code)} to ${values} of ${index}`);
@@ -170,7 +170,7 @@ export class Records {
     const { nextRead } = model;
     this.#client.fetch(this.#leaders.of(index), dataTopic, index, nextRead, (fetched) => {
       model.isReading = false;
-      // Told meanwhile to read from the start.
+      // The position was reset while this fetch was in flight.
       if (model.nextRead !== nextRead) return;
       model.lastError = fetched?.errorCode ?? null;
       if (fetched === null || fetched.errorCode !== 0) this.#leaders.forget(index);
@@ -190,7 +190,7 @@ export class Records {
     }
   }
 
-  /** Asks to delete some records that were read. Whatever the response, they are not missed any more. */
+  /** Requests deletion of some consumed records. Whatever the response, they are no longer required to exist. */
   deleteOldest(): void {
     const index = this.#random.below(this.#partitions.length);
     const model = this.#partitions[index]!;
@@ -204,7 +204,7 @@ export class Records {
     for (const model of this.#partitions) model.read.clear();
   }
 
-  /** Each partition's end, as far as records were acknowledged. */
+  /** Each partition's end offset, counting only acknowledged records. */
   get ends(): number[] {
     return this.#partitions.map(({ acknowledged }) => Math.max(0, ...[...acknowledged.keys()].map((at) => at + 1)));
   }
@@ -223,7 +223,7 @@ export class Records {
     return states.join('; ');
   }
 
-  /** After all was read again: every acknowledged record was there, none twice. */
+  /** Checks after the final read that every acknowledged record was present exactly once. */
   check(): void {
     for (const [index, { acknowledged, read, deletedBelow }] of this.#partitions.entries()) {
       for (const [offset, value] of acknowledged) {
@@ -259,7 +259,7 @@ function* recordsIn(bytes: Uint8Array): Generator<[number, string]> {
   const walk = new BatchWalk(bytes);
   const cursor = new RecordCursor();
   while (walk.next()) {
-    // As a client would: it asks again.
+    // Like a real client, fetch again after a corrupt batch.
     if (!isIntactBatch(bytes, walk.at, bytes.length, checksum)) return;
     const baseOffset = batchBaseOffset(bytes, walk.at);
     cursor.openBatch(bytes, walk.at);

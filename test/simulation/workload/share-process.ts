@@ -16,7 +16,7 @@ import { dataTopic } from './records.ts';
 export const shareGroup = 'queue';
 const { accept, release, reject } = acknowledgeType;
 
-/** After these a consumer asks again, perhaps another broker. */
+/** Errors after which a consumer retries, possibly on another broker. */
 const passing: ReadonlySet<number> = new Set([
   errorCode.NOT_LEADER_OR_FOLLOWER,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -26,13 +26,13 @@ const passing: ReadonlySet<number> = new Set([
 
 interface Session {
   epoch: number;
-  /** From the last response. */
+  /** The locks acquired in the last response. */
   locks: Lock[];
-  /** Those that it will never acknowledge. */
+  /** The locks that the consumer will never acknowledge. */
   readonly forgotten: Lock[];
 }
 
-/** A share consumer. It can never handle some records, fails at others by chance, and forgets a few. */
+/** A share consumer that always fails on some records, randomly fails on others, and never acknowledges a few. */
 export class ShareProcess {
   readonly life: ProcessLife;
   readonly memberId: string;
@@ -156,7 +156,7 @@ export class ShareProcess {
     return accept;
   }
 
-  /** Null unless the node leads by the newest metadata, and knows that. */
+  /** Returns null unless the node is the leader in both the latest metadata and its own. */
   private termOf(partition: number, nodeId: number): string | null {
     const { data, life } = this.cluster.node(nodeId);
     const epoch = this.leaders.termOf(partition, nodeId);
@@ -164,7 +164,7 @@ export class ShareProcess {
     const row = topicRow < 0 ? -1 : data!.columns.topics.partitionRow(topicRow, partition);
     const known = data?.live().find(({ identity }) => identity.row === row);
     if (epoch < 0 || known?.leaderEpoch !== epoch) return null;
-    // Locks end with the shard that keeps them.
+    // Locks are lost when their shard dies.
     const { deaths } = data!.threads;
     return `life ${life?.number}${deaths > 0 ? `.${deaths}` : ''} of ${nodeId}, epoch ${epoch}`;
   }

@@ -29,9 +29,9 @@ export function storedId(
 }
 
 /**
- * Writes that record before the id is used. The next coordinator finds it.
+ * Writes a `storedId` record before the ID is used, for the next coordinator to load.
  *
- * @returns false if it is not known whether the record was written. It may come late then, so the id must not be used.
+ * @returns false if the outcome is unknown. The record may then still arrive, so the ID must not be used.
  */
 export async function storeId(
   { connections }: Pick<ClientWays, 'connections'>,

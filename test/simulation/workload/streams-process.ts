@@ -8,10 +8,10 @@ import { commitOffsets } from './group-commits.ts';
 import { MemberProcess, type ProcessOptions } from './member-process.ts';
 import { dataTopic } from './records.ts';
 
-/** What only seeds with streams groups show. */
+/** Events that occur only in seeds with streams groups. */
 export const streamsPaths = ['a member has a standby task', 'a task becomes active after it has warmed up'] as const;
 
-/** The session of the brokers here, by the fastest clock of a machine. */
+/** The brokers' session timeout, as measured by the fastest clock. */
 const shortestSessionMs = 1_500 / 2;
 const statelessTasks = 3;
 /** The broker creates the changelog and the repartition topic. */
@@ -25,7 +25,7 @@ const topology = {
 /** A thread of Kafka Streams (KIP-1071). Some threads of a group share a process id. */
 export class StreamsProcess extends MemberProcess {
   private readonly thread: StreamsThread;
-  /** Until then no coordinator may have ended its session. */
+  /** The member's session cannot expire before this time. */
   private safeUntilMs = 0;
 
   constructor(options: ProcessOptions) {
@@ -36,7 +36,7 @@ export class StreamsProcess extends MemberProcess {
     this.thread = new StreamsThread(identity, { topology, processId: instanceId ?? `process${random.below(3)}` });
   }
 
-  /** Its epoch once every task of the group runs and none is on its way; otherwise -1. */
+  /** The member epoch once all of the group's tasks are running and none is moving. Otherwise -1. */
   get generation(): number {
     const roles = this.living.flatMap(({ thread }) => [...thread.tasks.values()]);
     const active = roles.filter((role) => role === 'active').length;
@@ -98,7 +98,7 @@ export class StreamsProcess extends MemberProcess {
     trace.note(`${this.memberId} has ${[...thread.tasks].join(' ')} in epoch ${thread.epoch}`);
   }
 
-  /** No task is active on two members, or twice on one process, while both are sure of their sessions. */
+  /** Checks that, among members with unexpired sessions, no task is active twice or assigned twice to a process. */
   private check(): void {
     const { nowMs } = this.options.cluster.world.scheduler;
     if (nowMs >= this.safeUntilMs) return;

@@ -9,17 +9,17 @@ import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type AdminClient, isNotController } from './admin-client.ts';
 
-/** What must be true of a topic. `maybe`: a response is outstanding, or never came. */
+/** The expected state of a topic. `maybe` means that a response is pending or was lost. */
 interface Topic {
   readonly name: string;
   state: 'maybe' | 'there' | 'maybe-gone' | 'gone';
-  /** At least so many. */
+  /** The minimum partition count. */
   partitions: number;
 }
 
 const invariant = 'acknowledged changes stay';
 
-/** Makes, grows and deletes topics, and knows what of that was acknowledged. */
+/** Creates, expands and deletes topics, and tracks which changes were acknowledged. */
 export class TopicChanges {
   readonly #cluster: Cluster;
   readonly #client: AdminClient;
@@ -34,7 +34,7 @@ export class TopicChanges {
     this.#random = random;
   }
 
-  /** One change. */
+  /** Requests one random change. */
   act(): void {
     const topic = this.#topics[this.#random.below(Math.max(1, this.#topics.length))];
     const choice = this.#random.below(10);
@@ -100,7 +100,7 @@ export class TopicChanges {
     });
   }
 
-  /** What was acknowledged is so in an image that has all of the log. */
+  /** Checks that a fully caught-up image reflects every acknowledged change. */
   check(image: MetadataImage): void {
     for (const { name, state, partitions } of this.#topics) {
       const found = [...image.committed.topics.values()].find((topic) => topic.name === name);

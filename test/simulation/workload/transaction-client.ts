@@ -17,7 +17,7 @@ import type { ClientWays, TransactionWorld } from './transaction-world.ts';
 /** The outcome of a request. `code` is null if the client gave up without a response. */
 export interface Outcome {
   readonly code: number | null;
-  /** An earlier try may have succeeded. */
+  /** Whether an earlier attempt may have succeeded. */
   readonly isInDoubt: boolean;
 }
 
@@ -27,9 +27,9 @@ export interface TransactionClientOptions {
   readonly random: SeededRandom;
   readonly transactionalId: string;
   readonly clientId: string;
-  /** KIP-890: the first batch adds the partition, and the epoch rises with each transaction. */
+  /** Uses KIP-890, where the first batch adds the partition and each transaction bumps the epoch. */
   readonly isNew: boolean;
-  /** The time limit of its next transactions. */
+  /** The timeout for the producer's next transactions. */
   readonly timeoutMs: () => number;
 }
 
@@ -42,13 +42,13 @@ const versions = {
   endTransaction: { old: 4, new: 5 },
 } as const;
 
-/** After these errors nothing was done, and the same coordinator is asked again. */
+/** These errors mean that the request had no effect, and it is retried on the same coordinator. */
 const soon: ReadonlySet<number | null> = new Set([
   errorCode.COORDINATOR_LOAD_IN_PROGRESS,
   errorCode.CONCURRENT_TRANSACTIONS,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
-/** After these errors there may be another coordinator, and the request may have succeeded. */
+/** After these errors, the coordinator may have moved and the request may have succeeded. */
 const elsewhere: ReadonlySet<number | null> = new Set([
   null,
   errorCode.NOT_COORDINATOR,
@@ -71,9 +71,9 @@ const produceTimeoutMs = 2_000;
 export class TransactionClient {
   producerId = -1n;
   epoch = -1;
-  /** Its last request to a coordinator went to one that had not heard of its successor. */
+  /** Whether the last coordinator request went to a stale coordinator. */
   hasAskedDeposed = false;
-  /** The term in which it sent that request; -1 if that is not known, or was not the term of the node that it asked. */
+  /** The coordinator term when that request was sent, or -1 if it is unknown or belonged to another node. */
   askedTerm = -1;
   readonly connections: ClientWays['connections'];
   readonly #leaders: ClientWays['leaders'];
@@ -98,12 +98,12 @@ export class TransactionClient {
     return { transactionalId, producerId: this.producerId, producerEpoch: this.epoch };
   }
 
-  /** @param isContinuing true to keep its identity after an error (KIP-360). */
+  /** @param isContinuing true to keep the producer ID after an error (KIP-360). */
   async begin(isContinuing: boolean): Promise<Outcome> {
     const { transactionalId, timeoutMs } = this.#options;
     const identity = isContinuing ? this.#identity : { transactionalId };
     const message = { ...identity, transactionTimeoutMs: timeoutMs() };
-    // A request that was not sent leaves no doubt.
+    // Find the coordinator first, so that a request that was never sent does not count as in doubt.
     if (this.#coordinator < 0) await this.#find();
     const { code, isInDoubt, response } = await this.#insist(
       () => this.#ask<InitProducerIdResponse>(apiKey.InitProducerId, versions.initProducerId, message),
@@ -141,7 +141,7 @@ export class TransactionClient {
     return code;
   }
 
-  /** @returns a code that ends the tries (null for none), and for 0 the offset of the batch. */
+  /** @returns the final error code (null if there was none), and the batch's offset on success. */
   async produce(partition: number, values: readonly string[]): Promise<{ code: number | null; baseOffset: number }> {
     const { transactionalId, random, isNew } = this.#options;
     const sequence = this.#sequences.get(partition) ?? 0;
@@ -176,7 +176,7 @@ export class TransactionClient {
     return builder.build(checksum);
   }
 
-  /** If the transaction commits, the input is done up to this offset. */
+  /** Adds the input's consumed offset to the transaction. */
   async commitInput(offset: number): Promise<number | null> {
     const { isNew } = this.#options;
     const groupId = this.#groupId;
@@ -211,7 +211,7 @@ export class TransactionClient {
     return { code, isInDoubt };
   }
 
-  /** The offset up to which the input is done. Asks until no open transaction can change it. */
+  /** Fetches the input's committed offset, retrying until it is stable. */
   async input(): Promise<number> {
     for (;;) {
       const { response, isFresh } = this.#group.coordinator < 0 ? nothing : await this.#group.fetchOffsets([0]);
@@ -241,7 +241,7 @@ export class TransactionClient {
     this.#coordinator = await this.connections.findCoordinator(keyTypes.transaction, transactionalId);
   }
 
-  /** Repeats the request while the response is "later" or "elsewhere", until the timeout expires. */
+  /** Retries on the errors in `soon` and `elsewhere` until the timeout expires. */
   async #insist<Response>(
     ask: () => Promise<Response | null>,
     codeOf: (response: Response) => number,

@@ -13,16 +13,16 @@ export interface TransactionProcessOptions {
   readonly life: ProcessLife;
   readonly transactionalId: string;
   readonly clientId: string;
-  /** Another process has taken its place. When this one finds out, it ends. */
+  /** Whether another process has replaced this one, which exits when it finds out. */
   readonly isReplaced: () => boolean;
-  /** No other process has ever had its transactional id. */
+  /** Whether no other process has ever used this transactional ID. */
   readonly isOnlyOne: () => boolean;
   readonly committed: () => void;
 }
 
 const longTimeoutMs = 2_500;
 
-/** Errors for a producer whose transaction was ended by its time limit or by another client. */
+/** Errors for a producer whose transaction timed out or was ended by another client. */
 const fencing: ReadonlySet<number | null> = new Set([
   errorCode.PRODUCER_FENCED,
   errorCode.INVALID_PRODUCER_EPOCH,
@@ -31,10 +31,7 @@ const fencing: ReadonlySet<number | null> = new Set([
   errorCode.TRANSACTION_ABORTABLE,
 ]);
 
-/**
- * Reads numbers from its input, and writes each in a transaction together with the input's offset, like a program that
- * copies.
- */
+/** A consume-transform-produce loop. It writes each input number in a transaction, together with the input offset. */
 export class TransactionProcess {
   readonly options: TransactionProcessOptions;
   readonly #client: TransactionClient;
@@ -42,9 +39,9 @@ export class TransactionProcess {
   #begun: Begun | null = null;
   #input = 0;
   #hasIdentity = false;
-  /** All requests by which it began got a response, so none of them can come late and fence it. */
+  /** Whether all InitProducerId requests got a response, so that none can arrive late and fence the producer. */
   #isCertain = true;
-  /** The coordinator that gave it its identity. Another one does not know the epoch before the last. */
+  /** The term of the coordinator that initialized the producer. Other coordinators do not know its previous epoch. */
   #term = -1;
 
   constructor(options: TransactionProcessOptions) {
@@ -109,16 +106,16 @@ export class TransactionProcess {
     return env.coordinatorTerm(transactionalId);
   }
 
-  /** Call this if its transaction cannot have timed out, or if that does not matter. */
+  /** Call this only if the transaction cannot have timed out, or if a timeout is irrelevant. */
   #assertFencedByOthers(what: string): void {
     const { clientId, isOnlyOne } = this.options;
     if (!this.#isCertain || !isOnlyOne()) return;
-    // A coordinator that has not heard of its successor refuses the identities that this one gave, as Apache Kafka's does.
+    // As in Apache Kafka, a stale coordinator rejects the producer IDs and epochs that its successor issued.
     if (this.#client.hasAskedDeposed) return;
     throw new InvariantViolated('a producer is fenced only by another one', `${clientId} ${what} and is fenced`);
   }
 
-  /** The last transaction may still be on its way to its partitions. */
+  /** The previous transaction's markers may still be in flight. */
   async #abortAtOnce(): Promise<boolean> {
     const { code } = await this.#client.end(false);
     if (fencing.has(code)) this.#assertFencedByOthers('aborts a transaction without records');
@@ -136,11 +133,11 @@ export class TransactionProcess {
     const code = await this.#write(attempt);
     if (code !== 0) {
       this.#refused(code, 'writes');
-      // A new beginning also aborts the transaction.
+      // Reinitializing the producer also aborts the transaction.
       if (!this.isOver && random.oneIn(2)) await this.#client.end(false);
       return false;
     }
-    // Some transactions take longer than their time limit.
+    // Some transactions exceed their timeout.
     await this.#client.connections.sleep(random.below(random.oneIn(12) ? env.setup.timeScale * 8_000 : 60));
     return random.oneIn(4) ? this.#abort() : this.#commit(attempt);
   }

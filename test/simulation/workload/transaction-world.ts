@@ -13,9 +13,7 @@ export interface ClientWays {
   readonly group: Pick<GroupClient, 'ask' | 'coordinator' | 'fetchOffsets' | 'find'>;
 }
 
-/**
- * The surroundings that transactional clients need: whole brokers, or only the parts that take part in transactions.
- */
+/** The environment of transactional clients: either complete brokers or only their transaction components. */
 export interface TransactionWorld {
   readonly world: World;
   readonly setup: Pick<Setup, 'dataPartitions' | 'groupPartitions' | 'timeScale' | 'transactions'>;
@@ -23,14 +21,14 @@ export interface TransactionWorld {
   /** A client process has ended, and its connections with it. */
   processDied(life: ProcessLife): void;
   /**
-   * Before a transactional id is used for the first time. Some get a producer id that has few epochs left.
+   * Called before a transactional ID's first use. Some IDs get a producer ID whose epochs are nearly exhausted.
    *
-   * @returns false if that may still happen, so that the id cannot be used.
+   * @returns false if that write is still in doubt, in which case the ID cannot be used.
    */
   prepare(transactionalId: string): Promise<boolean>;
   /** The term of the coordinator that has this id; -1 if that is not known. */
   coordinatorTerm(transactionalId: string): number;
-  /** Whether a node is known to coordinate this id in a term that is over. */
+  /** Whether the node is known to be a stale coordinator for this ID. */
   isDeposed(transactionalId: string, nodeId: number): boolean;
   /** Moves the leadership of a partition to another node. */
   moveLeader(topic: string, partition: number): void;

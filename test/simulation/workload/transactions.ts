@@ -21,7 +21,7 @@ interface Place {
   transactionalId: string;
   isPrepared: boolean;
   process: TransactionProcess | null;
-  /** The number of processes that it has had. */
+  /** The number of processes started so far. */
   processes: number;
   commits: number;
 }
@@ -148,7 +148,7 @@ export class Transactions {
     this.#run(process.run());
   }
 
-  /** No process is replaced any more, and each place has one. */
+  /** Stops replacing processes, and ensures that every place has one. */
   calm(): void {
     const current = new Set(this.#places.map(({ process }) => process));
     for (const process of this.#processes) if (!current.has(process)) process.end();

@@ -4,15 +4,15 @@ import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { directoryIdOf, voterOf } from '../cluster/setup.ts';
 
-/** A voter that has not caught up by then is not taken. */
+/** A new voter is rejected if it has not caught up within this time. */
 const timeoutMs = 3_000;
 const invariant = 'acknowledged changes of the voters stay';
 
-/** Adds and removes voters (KIP-853), as an admin asks the leader of the quorum to, and knows what was acknowledged. */
+/** Asks the quorum leader to add and remove voters (KIP-853), and tracks which changes were acknowledged. */
 export class VoterChanges {
   readonly #cluster: Cluster;
   readonly #random: SeededRandom;
-  /** The last change that was acknowledged, while none was asked for since: then nobody knows. */
+  /** The last acknowledged change. Null if a later request has made the voter set uncertain. */
   #known: ChangeVotersRequest | null = null;
   #asked = 0;
 
@@ -21,7 +21,7 @@ export class VoterChanges {
     this.#random = random;
   }
 
-  /** One change; none where nobody leads. */
+  /** Requests one change, if there is a leader. */
   act(): void {
     const { leader, setup, world } = this.#cluster;
     const driver = leader?.quorum?.driver;
@@ -43,7 +43,7 @@ export class VoterChanges {
     });
   }
 
-  /** When all is quiet: what was acknowledged last is so in the log of whoever leads. */
+  /** Checks that, once the cluster is idle, the leader's log reflects the last acknowledged change. */
   check(): void {
     const driver = this.#cluster.leader?.quorum?.driver;
     if (this.#known === null || driver === undefined) return;

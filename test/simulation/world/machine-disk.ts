@@ -11,7 +11,7 @@ import type { Scheduler } from './scheduler.ts';
 export interface DiskProfile {
   readonly operationMs: number;
   readonly syncMs: number;
-  /** What an operation on a replica's log takes besides until `heal`, at most; one in twenty up to twenty times that. */
+  /** The maximum extra latency of a replica log operation until `heal`. One in 20 takes up to 20 times as long. */
   readonly replicaMs: number;
 }
 
@@ -31,12 +31,12 @@ function isOfReplica(path: string): boolean {
 /** A machine's disk: it outlives the processes that use it, and keeps what they had made durable. */
 export class MachineDisk {
   isFull = false;
-  /** How many operations from now on fail with EIO. */
+  /** The number of upcoming operations that fail with EIO. */
   errorsDue = 0;
-  /** How many reads from now on have a bit turned. */
+  /** The number of upcoming reads that return a flipped bit. */
   rotDue = 0;
   slowness = 1;
-  /** Of the running process, if it monitors its directory. */
+  /** The running process's directory health, if it is monitored. */
   health: DirectoryHealth | undefined;
   #watch = new OperationWatch();
   #capacityBytes = volumeBytes;
@@ -65,7 +65,7 @@ export class MachineDisk {
     this.#hit = hit;
   }
 
-  /** The disk as a process uses it. What it has in flight when it dies does not happen. */
+  /** Opens the disk for a process. Operations that are in flight when the process dies are dropped. */
   open(life: ProcessLife, isMonitored = false): Disk {
     if (isMonitored) this.health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(1)));
     this.#watch = new OperationWatch(this.health?.cellsOf(0));
@@ -73,7 +73,7 @@ export class MachineDisk {
     return new RotDisk(this.#inUse, (into, path) => this.#rot(into, path));
   }
 
-  /** The same for a thread of that process. The directory goes offline for all threads at once. */
+  /** Opens the disk for a thread of that process. The directory goes offline for all threads at once. */
   openInThread(life: ProcessLife): Disk {
     const ofProcess = this.#inUse!;
     const shared = { isOnline: ofProcess.isOnline.bind(ofProcess), fail: ofProcess.fail.bind(ofProcess) };
@@ -101,7 +101,7 @@ export class MachineDisk {
     });
   }
 
-  /** For what happens before the simulation begins: at once, and durable. */
+  /** Opens the disk for setup before the simulation starts. Operations are immediate and durable. */
   openAtOnce(): Disk {
     return new SimulatedDisk({ root: this.#root, store: this.#store });
   }
@@ -112,7 +112,7 @@ export class MachineDisk {
     return pending.some(({ kind, path }) => kind === 'data' && isChecked(path));
   }
 
-  /** Every file as seen now, or those of one directory. */
+  /** Returns the current contents of all files, or of those in one directory. */
   contents(directory?: string): Readonly<Record<string, Uint8Array>> {
     if (directory === undefined) return this.#store.image().files;
     if (this.#store.get(directory) === undefined) return {};
@@ -126,7 +126,7 @@ export class MachineDisk {
     this.#hit('damaged file');
   }
 
-  /** What was not durable is lost by chance, and writes are torn. @returns how many changes were lost or in doubt. */
+  /** Randomly drops or tears unflushed changes. @returns the number of changes that were lost or in doubt. */
   losePower(): number {
     const pending = this.#inUse?.pendingChanges().length ?? this.#store.pendingChanges().length;
     const crashed =
@@ -142,7 +142,7 @@ export class MachineDisk {
     return { totalBytes: volumeBytes, usableBytes: this.#capacityBytes - this.#store.usedBytes() };
   }
 
-  /** Another program takes all space but this, until `relieve`. */
+  /** Simulates another program using all but `usableBytes` of the space, until `relieve`. */
   fillUp(usableBytes: number): void {
     this.#capacityBytes = this.#store.usedBytes() + usableBytes;
   }
@@ -167,7 +167,7 @@ export class MachineDisk {
     this.#replicaMs = 0;
   }
 
-  /** A fault was made and its effect may still be to come, or to be felt. */
+  /** Whether an injected fault is still pending or in effect. */
   get isFaulty(): boolean {
     return this.isFull || this.errorsDue > 0 || this.rotDue > 0;
   }

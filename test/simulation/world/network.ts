@@ -4,9 +4,9 @@ import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';
 import { Stream, type StreamNetwork } from './stream.ts';
 
-/** One direction between two machines. Bytes keep their order, as TCP has it. */
+/** One direction between two machines. As with TCP, bytes stay in order. */
 class Link {
-  /** What is sent waits, and is there when the link is healed, unless its connection was given up meanwhile. */
+  /** A cut link holds data back and delivers it when healed, unless the connection has closed in the meantime. */
   isCut = false;
   extraDelayMs = 0;
   #clearAtMs = 0;
@@ -45,18 +45,18 @@ export interface NetworkProfile {
   readonly joinsWrites?: boolean;
 }
 
-/** How a process takes a connection: null refuses it. */
+/** Accepts a connection, or returns null to refuse it. */
 export type Accept = (transport: Transport) => TransportEvents | null;
 
 /** How a request reaches the process at the other end. `reply` carries the response back to the sender. */
 export type Deliver = (target: ProcessLife, reply: (arrive: () => void) => void) => void;
 
 /**
- * Machines that are joined by connections: requests and responses keep their order on each, and are lost with it. A
- * machine that is reached and has no process refuses; one without power is silent.
+ * Connects the simulated machines. Messages stay in order on each connection, and are lost when it breaks. A machine
+ * without a running process refuses connections, and one without power does not respond.
  */
 export class Network {
-  /** A message is lost, and its connection with it, once in so many; 0 for never. */
+  /** One in this many messages is lost, which also breaks its connection. 0 disables losses. */
   lossOneIn = 0;
   resets = 0;
   readonly #scheduler: Scheduler;
@@ -103,7 +103,7 @@ export class Network {
   heal(from: number, to: number): void {
     const link = this.#link(from, to);
     if (!link.isCut) return;
-    // Long silence ends some connections, and the others go on with what was sent.
+    // Some connections time out during the outage, and the others resume with their buffered data.
     if (this.#random.oneIn(2)) this.#resetBetween(from, to);
     link.heal(this.#scheduler);
   }
@@ -120,12 +120,12 @@ export class Network {
     this.#link(from, to).extraDelayMs = extraDelayMs;
   }
 
-  /** Whether single packets get from one kernel to the other. What the processes do does not matter. */
+  /** Whether packets can travel between the two kernels, regardless of the state of their processes. */
   carries(from: number, to: number): boolean {
     return !this.isCut(from, to) && !this.#silent.has(from) && !this.#silent.has(to);
   }
 
-  /** How long a single packet takes; null if it is lost by chance. */
+  /** Returns the delay of one packet, or null if it is randomly dropped. */
   packetDelayMs(from: number, to: number): number | null {
     return this.#isLost() ? null : this.#delayMs(from, to) + this.#link(from, to).extraDelayMs;
   }
@@ -135,7 +135,7 @@ export class Network {
     return 2 * (minDelayMs + spreadDelayMs) + this.#link(a, b).extraDelayMs + this.#link(b, a).extraDelayMs;
   }
 
-  /** A machine without power tells nobody that its connections are gone. */
+  /** A machine that loses power does not reset its connections. */
   powerOff(nodeId: number): void {
     this.#silent.add(nodeId);
   }
@@ -144,7 +144,7 @@ export class Network {
     this.#silent.delete(nodeId);
   }
 
-  /** The kernel of a machine whose process died ends its connections. */
+  /** When a process dies, its kernel resets its connections. */
   processDied(life: ProcessLife): void {
     for (const connection of [...this.#connections.values()]) {
       if (connection.target === life && !this.#silent.has(life.nodeId)) this.#reset(connection);
@@ -156,7 +156,6 @@ export class Network {
     }
   }
 
-  /** From now on the process takes connections. */
   listen(life: ProcessLife, port: number, accept: Accept): void {
     const ports = this.#listeners.get(life) ?? new Map<number, Accept>();
     ports.set(port, accept);
@@ -164,7 +163,7 @@ export class Network {
     life.onDeath(() => this.#listeners.delete(life));
   }
 
-  /** Makes a connection; where it cannot be made, `events.closed` is called and `connected` never is. */
+  /** Opens a connection. On failure, `events.closed` is called instead of `connected`. */
   connect(from: ProcessLife, to: number, port: number, events: TransportEvents, connected: () => void): Transport {
     const stream = new Stream(this.#streamNetwork, from, to, events);
     this.#streams.add(stream);
@@ -202,7 +201,7 @@ export class Network {
     });
   }
 
-  /** One request. `lost` is called at most once: the connection is gone, and no response will come by it. */
+  /** Sends one request. `lost` is called at most once, if the connection breaks before the response. */
   call(from: ProcessLife, to: number, deliver: Deliver, lost: () => void): void {
     const connection = this.#connectionOf(from, to);
     connection.pending.add(lost);
@@ -258,7 +257,7 @@ export class Network {
     for (const stream of [...this.#streams]) if (stream.touches(a, b)) stream.reset();
   }
 
-  /** Gone; the one who asked is told, unless nothing reaches it. */
+  /** Resets the connection, and notifies the caller if it is reachable. */
   #reset(connection: Connection): void {
     this.resets++;
     this.#forget(connection);

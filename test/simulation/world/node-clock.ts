@@ -3,14 +3,14 @@ import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';
 
 const wallStartMs = 1_700_000_000_000;
-/** Sums of fractions differ from their whole. */
+/** The tolerance for floating-point rounding errors. */
 const roundingMs = 1e-6;
 
-/** What is wrong with a machine's time. Its processes come and go; this stays. */
+/** A machine's clock drift and skew, which persist across process restarts. */
 export interface TimeOfNode {
-  /** How fast its monotonic clock goes. */
+  /** The relative speed of the monotonic clock. */
   rate: number;
-  /** What its wall clock is off by. */
+  /** The skew of the wall clock. */
   wallOffsetMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** One life of a node's process: what reaches it while it is stopped waits, and what comes after its death is lost. */
+/** One incarnation of a node's process. Events are queued while it is paused, and dropped after it dies. */
 export class ProcessLife {
   readonly nodeId: number;
   readonly number: number;
@@ -21,7 +21,7 @@ export class ProcessLife {
     return this.#isPaused;
   }
 
-  /** Every event of the process comes by here: timers, finished disk operations, what the network brings. */
+  /** The entry point for all of the process's events: timers, disk completions and network input. */
   enter(fire: () => void): void {
     if (!this.#isAlive) return;
     if (this.#isPaused) this.#backlog.push(fire);
@@ -32,7 +32,7 @@ export class ProcessLife {
     this.#isPaused = true;
   }
 
-  /** All that waited comes at once, in its order. */
+  /** Delivers all queued events immediately, in order. */
   resume(): void {
     this.#isPaused = false;
     const backlog = this.#backlog;

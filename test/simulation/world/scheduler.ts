@@ -6,14 +6,14 @@ interface Entry {
   fire: (() => void) | null;
 }
 
-/** More than this in one run means that something triggers itself without end. */
+/** More events than this in one run indicate an infinite loop. */
 const maxEvents = 3_000_000;
-/** After so many events the process's own loop gets its turn, for what is not a matter of the simulation (signals). */
+/** Yield to the real event loop after this many events, so that signals are handled. */
 const eventsBeforeRest = 4096;
 
 /**
- * The one clock of a simulation, and all that is to happen, in the order of time, then of scheduling. Between two events
- * everything that hangs on promises runs to its end, so that a run is a function of what was scheduled.
+ * The simulation's clock and event queue, ordered by time and then by insertion. All microtasks are drained between
+ * events, so a run depends only on what was scheduled.
  */
 export class Scheduler {
   nowMs = 0;
@@ -32,9 +32,9 @@ export class Scheduler {
   }
 
   /**
-   * Goes on until `endMs`, or until `isDone` says so after an event.
+   * Runs until `endMs`, or until `isDone` returns true after an event.
    *
-   * @param settled called after each event, when its promises have run. What it throws, or an event, ends the run.
+   * @param settled called after each event and its microtasks. An exception from it or from an event ends the run.
    */
   run(endMs: number, settled: () => void, isDone: () => boolean = () => false): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -50,14 +50,14 @@ export class Scheduler {
           return;
         }
         if (this.events % eventsBeforeRest === 0) setImmediate(step);
-        // A tick that a microtask asks for comes when no microtask is left.
+        // A nextTick callback that is queued from a microtask runs after all remaining microtasks.
         else queueMicrotask(() => process.nextTick(step));
       };
       setImmediate(step);
     });
   }
 
-  /** @returns false when nothing more is to happen until `endMs`. */
+  /** @returns false if no events remain before `endMs`. */
   #fireNext(endMs: number): boolean {
     // Cancelled timers do not count as events.
     while (this.#heap.length > 0 && this.#heap[0]!.fire === null) this.#pop();

@@ -1,18 +1,18 @@
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
 import type { ProcessLife } from './process-life.ts';
 
-/** What a stream needs of the network that it lies in. */
+/** The network operations that a stream needs. */
 export interface StreamNetwork {
   joinsWrites: boolean;
-  /** Takes something from one machine to another, in order and with its delay; not at all while the link is cut. */
+  /** Delivers a message in order after the link's delay. Nothing is delivered while the link is cut. */
   transmit(from: number, to: number, arrive: () => void): void;
-  /** The message is lost, and the connection with it. */
+  /** Decides whether to drop a message, which also breaks the connection. */
   isLost(): boolean;
   isSilent(nodeId: number): boolean;
   gone(stream: Stream): void;
 }
 
-/** A connection of bytes between two processes. */
+/** A byte stream between two processes. */
 export class Stream {
   readonly client: StreamEnd;
   readonly server: StreamEnd;
@@ -36,7 +36,7 @@ export class Stream {
     return ids.includes(a) && ids.includes(b);
   }
 
-  /** Both ends hear of it, each when it reaches them. A dead end, and one that nothing reaches, do not. */
+  /** Notifies each end when the reset reaches it, unless that end is dead or unreachable. */
   reset(by?: StreamEnd): void {
     if (this.#isReset) return;
     this.#isReset = true;
@@ -59,7 +59,7 @@ export class Stream {
     }
     this.#network.transmit(from.nodeId, to.nodeId, () => {
       if (this.#isReset || this.#network.isSilent(to.nodeId)) return;
-      // The process that had it is gone: its machine's kernel says so.
+      // If the receiving process has died, its kernel resets the connection.
       if (to.life?.isAlive !== true) this.reset();
       else to.life.enter(() => to.arrive(bytes));
     });
@@ -74,7 +74,7 @@ export class Stream {
   }
 }
 
-/** One end, as a process uses it. */
+/** One end of a stream, as a process's transport. */
 export class StreamEnd implements Transport {
   readonly remoteAddress = '127.0.0.1';
   readonly remotePort = 1;
@@ -135,7 +135,7 @@ export class StreamEnd implements Transport {
 
   destroy(): void {
     const { life } = this;
-    // Never from within the call.
+    // Never call back synchronously.
     queueMicrotask(() => {
       if (life?.isAlive === true) this.#stream.reset(this);
     });

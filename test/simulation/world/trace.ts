@@ -1,4 +1,4 @@
-/** What happened, in words: its last lines for whoever looks at a failure, and a sum of all for comparing two runs. */
+/** A text log of a run. It keeps the last lines for debugging, and a checksum of all lines for comparing runs. */
 export class Trace {
   readonly #echo: ((line: string) => void) | null;
   readonly #now: () => number;
@@ -20,7 +20,7 @@ export class Trace {
     if (this.#lines.length > 2 * keptLines) this.#lines = this.#lines.slice(-keptLines);
   }
 
-  /** Equal for two runs in which the same happened. */
+  /** Identical runs have the same checksum. */
   get sum(): string {
     return this.#sum.toString(16).padStart(8, '0');
   }

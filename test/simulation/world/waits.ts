@@ -1,6 +1,6 @@
 /**
- * The waits of threads for each other, where all are one: who is woken goes on within the promises of the event that
- * woke it, and not when the process's own loop comes to it.
+ * Simulates waits between threads within a single thread. A woken waiter resumes in the microtasks of the event that
+ * woke it, rather than whenever the real event loop gets to it.
  */
 const waiting = new Map<SharedArrayBuffer, Map<number, (() => void)[]>>();
 
@@ -24,13 +24,13 @@ function notify(words: Int32Array<SharedArrayBuffer>, index: number): number {
   return waiters.length;
 }
 
-/** From now on in this process. */
+/** Replaces `Atomics.waitAsync` and `Atomics.notify` for the rest of this process. */
 export function installWaits(): void {
   Object.defineProperty(Atomics, 'waitAsync', { value: waitAsync });
   Object.defineProperty(Atomics, 'notify', { value: notify });
 }
 
-/** What a simulation that is over left waiting. */
+/** Drops the waiters that a finished simulation has left behind. */
 export function forgetWaits(): void {
   waiting.clear();
 }

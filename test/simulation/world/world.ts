@@ -16,7 +16,7 @@ import { dataTopic } from '../workload/records.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace } from './trace.ts';
 
-/** What all parts of one simulation share. */
+/** The state that all parts of a simulation share. */
 export class World {
   readonly seed: number;
   readonly scheduler = new Scheduler();
@@ -26,9 +26,9 @@ export class World {
   readonly leaders = new LeaderMonitor(dataTopic);
   readonly coordinators = new LeaderMonitor(offsetsTopic);
   readonly trace: Trace;
-  /** What a node, a promise or a checker reported out of turn: ends the run. */
+  /** An error that a node, a promise or a checker reported asynchronously. It ends the run. */
   failure: unknown = null;
-  /** No fault comes any more: what ends is started again. */
+  /** Once set, no more faults are injected, and any process that exits is restarted. */
   isCalm = false;
   /** Only in runs with tiered storage. */
   tier: TierWorld | undefined;
@@ -45,7 +45,7 @@ export class World {
     this.trace = new Trace(() => this.scheduler.nowMs, echo);
   }
 
-  /** Chance of its own for one part: what others draw does not change what it draws. */
+  /** Returns an independent random generator, so that one component's draws do not affect another's. */
   chance(): SeededRandom {
     return new SeededRandom(this.#random.below(2 ** 32));
   }
@@ -58,13 +58,13 @@ export class World {
     if (this.failure !== null) throw this.failure;
   }
 
-  /** A node's log, of which the trace takes warnings and errors. */
+  /** Returns a node's logger, which copies warnings and errors to the trace. */
   logger(nodeId: number): MemoryLogger {
     return new TracingLogger(nodeId, this);
   }
 }
 
-/** Rare paths that a node's log tells of. */
+/** Maps log messages to the rare paths that they indicate. */
 const pathsByMessage: Readonly<Record<string, string>> = {
   'a log was truncated to the point where it agrees with its leader': 'a replica is truncated',
   'a segment was tiered': 'a segment is tiered',
@@ -92,7 +92,7 @@ class TracingLogger extends MemoryLogger {
   }
 
   override debug(): void {
-    // Nothing that a run needs to know.
+    // These messages are irrelevant to a run.
   }
 
   override info(_fields: object, message: string): void {

@@ -1,4 +1,4 @@
-/** A single-node Apache Kafka broker and controller for the time of a test. */
+/** Runs a single Apache Kafka node, as broker and controller, for the duration of a test. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../nodes/free-port.ts';
@@ -11,26 +11,26 @@ import { plainNode } from './plain-node.ts';
 const formattedBroker = join(import.meta.dirname, 'java/FormattedBroker.java');
 
 export interface ApacheKafkaOptions {
-  /** The newest one otherwise. */
+  /** Defaults to the newest release. */
   readonly release?: KafkaRelease;
-  /** Added to, and winning over, the properties of a plain single node. */
+  /** Extends and overrides the default single-node properties. */
   readonly properties?: Readonly<Record<string, string>>;
-  /** `log.dirs`; a temporary directory otherwise. */
+  /** `log.dirs`. Defaults to a temporary directory. */
   readonly logDirectory?: string;
-  /** Of the client's listener and the controller's; free ones otherwise. */
+  /** The client and controller ports. Defaults to free ports. */
   readonly ports?: readonly [number, number];
-  /** Keys of a plain single node that are left out. */
+  /** Default properties to omit. */
   readonly without?: readonly string[];
   /** False for a directory that holds data already. */
   readonly format?: boolean;
-  /** Of the storage tool; one voter that others may join otherwise. */
+  /** Flags for the storage tool. By default, it formats a single voter that others can join. */
   readonly formatFlags?: readonly string[];
-  /** Flags of `kafka-storage.sh format` besides. */
+  /** Additional flags for `kafka-storage.sh format`. */
   readonly moreFormatFlags?: readonly string[];
   readonly clusterId?: string;
   readonly heapMb?: number;
   readonly jvmFlags?: readonly string[];
-  /** The port that it is to listen on, where that is not the one for clients. */
+  /** The port that the node listens on, if that is not the client port. */
   readonly listensOn?: number;
 }
 
@@ -43,13 +43,13 @@ export interface ApacheKafka {
   readonly pid: number;
   /** Both standard streams so far. */
   output(): string;
-  /** SIGTERM, and waits for the end. Temporary directories are removed. */
+  /** Sends SIGTERM, waits for the process to exit, and removes temporary directories. */
   stop(): Promise<void>;
-  /** SIGKILL, and waits for the end. The log directory stays. */
+  /** Sends SIGKILL and waits for the process to exit. The log directory is kept. */
   kill(): Promise<void>;
 }
 
-/** Formats (unless told not to) and starts a node; resolves when its client listener takes connections. */
+/** Optionally formats a node, and starts it. Resolves when its client listener accepts connections. */
 export async function startApacheKafka(options: ApacheKafkaOptions = {}): Promise<ApacheKafka> {
   const { release = 'newest' } = options;
   const [port, controllerPort] = options.ports ?? (await freePorts(2));

@@ -35,7 +35,7 @@ export function apacheKafkaClasspath(release: KafkaRelease = 'newest'): string |
   return classpath;
 }
 
-/** Skips the test where Apache Kafka cannot be run. Returns whether the test can go on. */
+/** Skips the test if Apache Kafka cannot run. Returns whether the test can continue. */
 export function requireApacheKafka(t: Skippable, release: KafkaRelease = 'newest'): boolean {
   return apacheKafkaClasspath(release) !== null || skipForWant(t, 'Java or Maven');
 }
@@ -44,7 +44,7 @@ function cacheDirectory(release: KafkaRelease): string {
   return join(root, '.cache', `apache-kafka-${versionOf[release]}`);
 }
 
-/** It holds for jars at one place only, and a checkout may be moved or copied with its cache. */
+/** An archive is tied to the location of its jars, and a checkout may be moved or copied along with its cache. */
 function classArchive(release: KafkaRelease): string {
   const place = createHash('sha256').update(cacheDirectory(release)).digest('hex').slice(0, 8);
   return join(cacheDirectory(release), `classes-${place}.jsa`);
@@ -73,7 +73,7 @@ function holdsJars(directory: string): boolean {
   return existsSync(directory) && readdirSync(directory).some((name) => name.startsWith('kafka-clients-'));
 }
 
-/** Test files run as processes side by side: one installs, the others wait for it. */
+/** Test files run in parallel processes, so one installs while the others wait. */
 function withInstallLock(directory: string, run: () => void): void {
   mkdirSync(directory, { recursive: true });
   const lock = join(directory, 'install.lock');
@@ -139,7 +139,7 @@ function dependency(group: string, artifact: string, version: string, withoutSlf
 
 let quietLog: string | undefined;
 
-/** Java's flags for a short run: small heap, the quick compiler; warnings and rejections by ACLs on standard error. */
+/** JVM flags for short runs: a small heap and the quick compiler. Warnings and ACL denials go to standard error. */
 export function javaFlags(heapMb = 256, release: KafkaRelease = 'newest'): string[] {
   if (quietLog === undefined) {
     quietLog = join(makeTempDir('millrace-log4j-'), 'log4j2.properties');
@@ -172,8 +172,8 @@ logger.denials.level = info
 `;
 
 /**
- * Runs one of Apache's tools by its main class, or a Java source file of ours (a path that ends in `.java`) with
- * Apache's classes at hand. Call it only after `requireApacheKafka`.
+ * Runs an Apache Kafka tool by its main class, or one of our `.java` source files with Kafka on the class path. Call
+ * `requireApacheKafka` first.
  */
 export function runTool(
   mainClassOrSource: string,

@@ -13,7 +13,7 @@ const classes = {
   'kafka-metadata-shell.sh': 'org.apache.kafka.shell.MetadataShell',
 };
 
-/** A directory with Apache Kafka's scripts by their names, as in a download. Java must be at hand. */
+/** Creates a directory with Apache Kafka's scripts, named as in its distribution. Requires Java. */
 export function apacheScripts(t: { after(run: () => void): void }): string {
   const directory = tempDirFor(t);
   for (const [name, mainClass] of Object.entries(classes)) {

@@ -1,4 +1,4 @@
-/** Many runs of Apache Kafka's command-line tools in one Java virtual machine: its start costs more than most tools. */
+/** Runs Apache Kafka's command-line tools in one shared JVM, because JVM startup takes longer than most tools. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -52,8 +52,8 @@ export const tool = {
 } as const;
 
 /**
- * The console producer gives each request a second and a half, and each record three more tries within one: what did not
- * get through then is missing, and the tool ends well all the same.
+ * By default, the console producer times requests out after 1.5 s and retries only three times within a second. It then
+ * drops the records but still exits successfully.
  */
 export const retryingProducer = ['--request-timeout-ms', '60000', '--message-send-max-retries', '1000000'] as const;
 
@@ -85,7 +85,7 @@ export class ApacheTools {
     });
   }
 
-  /** As `run`, and throws unless the tool ends with status 0; returns its standard output. */
+  /** Like `run`, but throws on a nonzero exit status, and returns the standard output. */
   async output(mainClass: string, args: readonly string[], options: ToolOptions = {}): Promise<string> {
     const { code, stdout, stderr } = await this.run(mainClass, args, options);
     if (code !== 0)
@@ -93,7 +93,7 @@ export class ApacheTools {
     return stdout;
   }
 
-  /** What the tools logged since the start: warnings and worse. */
+  /** The warnings and errors that the tools have logged so far. */
   get log(): string {
     return this.#log;
   }

@@ -8,14 +8,14 @@ type Properties = Readonly<Record<string, string>>;
 
 export interface BothBrokers<Prepared> {
   readonly apache: ApacheKafka;
-  /** What `prepare` returned for each. */
+  /** The result of `prepare` for each broker. */
   readonly theirs: Prepared;
   readonly ours: Prepared;
 }
 
 /**
- * Starts and prepares both before the file's first test. The returned function gives them to a test; where Apache Kafka
- * is not installed, it skips the test and returns null.
+ * Starts and prepares both brokers before the file's first test. The returned function provides them to a test, or
+ * skips the test and returns null if Apache Kafka is not installed.
  */
 export function useBothBrokers<Prepared>(
   properties: Properties,

@@ -1,12 +1,12 @@
 /**
- * Apache Kafka's classes as Java keeps them in memory (application class-data sharing): a tool starts in half the CPU
- * time, a broker in two thirds, and tests start hundreds of them.
+ * An application class-data sharing archive of Apache Kafka's classes. It cuts startup CPU time by half for a tool and
+ * by a third for a broker, and the tests start hundreds of them.
  */
 import { spawnSync } from 'node:child_process';
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The flag that names the archive; none where there is none. */
+/** Returns the JVM flag for the archive, or no flags if there is no archive. */
 export function archiveFlags(archive: string): string[] {
   const made = statSync(archive, { throwIfNoEntry: false });
   return made !== undefined && made.size > 0 ? [`-XX:SharedArchiveFile=${archive}`] : [];
@@ -17,8 +17,8 @@ export function isArchiveTried(archive: string): boolean {
 }
 
 /**
- * Has a broker write down which classes it loaded. Meanwhile, and where that fails, the archive is an empty file, and
- * Java goes on without.
+ * Runs a broker to archive the classes that it loads. Until that succeeds, the archive is an empty file and Java runs
+ * without it.
  */
 export function makeArchive(archive: string, release: string): void {
   writeFileSync(archive, '');

@@ -1,15 +1,15 @@
-/** A broker whose responses are compared with those of another one to the same requests. */
+/** A broker whose responses are compared with another broker's responses to the same requests. */
 import { TestConnection, wasClosed } from '../clients/test-connection.ts';
 import { comparable, type NodeFacts } from './response-differences.ts';
 
 export interface ComparedNode {
   readonly port: number;
   readonly facts: NodeFacts;
-  /** By name. */
+  /** Keyed by topic name. */
   readonly topicIds: ReadonlyMap<string, string>;
 }
 
-/** @param hasSameTexts texts of errors are to be the same, too */
+/** @param hasSameTexts whether error messages must match too */
 export function comparedNode(
   port: number,
   logDirectory: string,
@@ -20,7 +20,7 @@ export function comparedNode(
   return { port, topicIds, facts: { port, logDirectory, topicNames, hasSameTexts } };
 }
 
-/** In a form that can be compared; `closed` where the broker ends the connection. In `topicId` stand names. */
+/** Returns the normalized response, or `closed` if the broker disconnects. `topicId` fields contain topic names. */
 export async function responseOf(
   { port, topicIds, facts }: ComparedNode,
   { key, version, message }: { readonly key: number; readonly version: number; readonly message: object },
@@ -36,7 +36,7 @@ export async function responseOf(
   }
 }
 
-/** Puts the node's ids in the place of names. */
+/** Replaces topic names with the node's topic IDs. */
 function withIds<T>(value: T, ids: ReadonlyMap<string, string>): T {
   if (Array.isArray(value)) return value.map((one) => withIds(one, ids)) as T;
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;

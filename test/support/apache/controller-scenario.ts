@@ -1,6 +1,6 @@
 /**
- * Scenarios told to a controller by brokers that exist only as registrations: the same requests to Millrace and to
- * Apache Kafka, and what both returned and wrote, in a form that can be compared.
+ * Drives a controller with fake brokers that exist only as registrations. Millrace and Apache Kafka get the same
+ * requests, and their responses and metadata records are normalized for comparison.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { zeroUuid } from '../../../engine/base/brands.ts';
@@ -16,13 +16,13 @@ export interface ScenarioNode {
   readonly logDirectory: string;
 }
 
-/** Beyond the end of any metadata log of a test: such a broker has read everything. */
+/** An offset beyond the end of any test's metadata log, so that the broker counts as caught up. */
 export const caughtUp = 1_000_000_000n;
 
 export interface Registration {
-  /** Which process of the broker this is. */
+  /** Distinguishes successive processes of the same broker. */
   readonly incarnation?: number;
-  /** `last`: the broker was stopped in order. */
+  /** `last` means that the broker shut down cleanly. */
   readonly previous?: 'last' | 'none' | 'wrong';
   readonly directories?: readonly string[];
   readonly rack?: string | null;
@@ -37,7 +37,7 @@ export interface Beat {
   readonly wantShutDown?: boolean;
   readonly offline?: readonly string[];
   readonly cordoned?: readonly string[] | null;
-  /** The registration before this one. */
+  /** Uses the epoch of the previous registration. */
   readonly stale?: boolean;
 }
 
@@ -48,19 +48,19 @@ export interface WantedIsr {
   readonly partitionEpoch: number;
   readonly isr: readonly number[];
   readonly recovering?: boolean;
-  /** Brokers that the leader knows by an older registration. */
+  /** Brokers for which the leader has a stale broker epoch. */
   readonly stale?: readonly number[];
 }
 
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
-/** A uuid that looks like no reserved one. */
+/** Returns a UUID that is not reserved. */
 export function uuidOf(kind: string, id: number, number = 0): string {
   return `${kind}${letters[id % 52]}${letters[number]}`.padEnd(21, 'x').concat('A');
 }
 
 export class ControllerScenario {
-  /** Requests and responses, epochs and ids replaced by what they stand for. */
+  /** The transcript of requests and responses, with epochs and IDs replaced by symbolic names. */
   readonly told: unknown[] = [];
   readonly epochs = new Map<number, bigint[]>();
   #client: TestConnection;
@@ -82,7 +82,7 @@ export class ControllerScenario {
     return scenario;
   }
 
-  /** To the same node, which was started again meanwhile. */
+  /** Reconnects to the same node after a restart. */
   async reconnect(): Promise<void> {
     this.close();
     this.#client = await TestConnection.connect(this.#node.controllerPort);
@@ -126,7 +126,7 @@ export class ControllerScenario {
     return response;
   }
 
-  /** Asks until it may shut down: the controller's own broker must know, too, and says so when its next heartbeat is due. */
+  /** Heartbeats until shutdown is approved, which also requires the next heartbeat of the controller's own broker. */
   async shutDown(id: number): Promise<void> {
     await until(async () => {
       const told = this.told.length;
@@ -156,7 +156,7 @@ export class ControllerScenario {
     this.tell(`create ${name}`, { errorCode: made?.errorCode, errorMessage: made?.errorMessage });
   }
 
-  /** By number: where replicas come to lie is each controller's own choice, so only rejections can be told. */
+  /** Creates a topic by counts. Replica placement differs between controllers, so only errors can be compared. */
   async create(name: string, numPartitions: number, replicationFactor: number): Promise<void> {
     const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] };
     const response = await this.send(19, 7, { topics: [topic], timeoutMs: 10_000, validateOnly: false });
@@ -192,7 +192,7 @@ export class ControllerScenario {
     return isr.map((brokerId) => ({ brokerId, brokerEpoch: this.epoch(brokerId, stale?.includes(brokerId)) }));
   }
 
-  /** Messages of codes without a text of their own are each release's. */
+  /** The default message of an error code differs between releases. */
   async elect(electionType: number, topic: string | null, partitions: readonly number[]): Promise<void> {
     const topicPartitions = topic === null ? null : [{ topic, partitions }];
     const response = await this.send(43, 2, { electionType, topicPartitions, timeoutMs: 10_000 });
@@ -207,7 +207,7 @@ export class ControllerScenario {
     this.tell(`elect ${electionType} ${topic} ${partitions}`, [errorCode, results.sort()]);
   }
 
-  /** By name, or by the id of the topic of that name. Responses come in any order. */
+  /** Deletes topics by name, or by the ID of the named topic. The results can be in any order. */
   async delete(...wanted: readonly { readonly name?: string; readonly idOf?: string }[]): Promise<void> {
     const topics = wanted.map(({ name = null, idOf }) => ({
       name,
@@ -248,7 +248,7 @@ export class ControllerScenario {
     this.tell(`assign ${id}`, response);
   }
 
-  /** A topic as clients see it (KIP-966), once the broker has read all that was written. */
+  /** Describes a topic as clients see it (KIP-966), once the broker has caught up with the metadata log. */
   async describe(name: string): Promise<void> {
     const { port } = this.#node;
     const written = await lastOffset(this.#node);
@@ -267,9 +267,9 @@ export class ControllerScenario {
     return response;
   }
 
-  /** The records of the scenario, without those that tell of the controller's own node or of nothing. */
+  /** Returns the scenario's metadata records, except for no-ops and those about the controller's own node. */
   async records(): Promise<unknown[]> {
-    // Whatever was acknowledged is committed, and so written; a moment for a broker that syncs after its response.
+    // Acknowledged changes are already committed, but allow a moment for a broker that syncs after responding.
     await delay(50);
     const all = await readMetadataRecords(this.#node.logDirectory);
     const ofScenario = all.filter((record) => record.offset > this.#start && isOfScenario(record));
@@ -277,8 +277,8 @@ export class ControllerScenario {
   }
 
   /**
-   * Takes away the brokers and topics of the scenario. Brokers first: Apache Kafka's controller stumbles over topics
-   * that are gone, where their eligible leaders had been cleared.
+   * Removes the scenario's brokers and then its topics. In the other order, Apache Kafka's controller fails on deleted
+   * topics whose eligible leader replicas had been cleared.
    */
   async forget(): Promise<void> {
     for (const id of this.epochs.keys()) await this.send(64, 0, { brokerId: id });
@@ -339,7 +339,7 @@ interface PlainRecord {
   readonly message: { readonly topicId?: string; readonly partitionId?: number };
 }
 
-/** A decision on many topics takes these in any order. */
+/** Sorts the records of a decision that spans several topics, because their order is arbitrary. */
 function inOrder(records: readonly PlainRecord[]): PlainRecord[] {
   const ordered: PlainRecord[] = [];
   for (let i = 0; i < records.length; ) {
@@ -365,7 +365,7 @@ export interface Told {
   readonly records: readonly unknown[];
 }
 
-/** Tells a scenario and takes its brokers away again, so that the next one finds none. */
+/** Runs a scenario, and removes its brokers so that the next one starts clean. */
 export async function runScenario(
   scenario: (teller: ControllerScenario) => Promise<void>,
   node: ScenarioNode,

@@ -1,13 +1,13 @@
-/** A node that scenarios of group requests are told to, and what such requests are made of. */
+/** Runs scenarios of group requests against a node, and provides helpers to build those requests. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { TestConnection } from '../clients/test-connection.ts';
 
-/** One told response. */
+/** One recorded response. */
 export type Told = readonly [label: string, response: unknown];
 
-/** A node that a scenario is told to: what it returns is kept, with names in the place of what is of chance or time. */
+/** Sends a scenario to a node and records the responses, with names in place of random or time-dependent values. */
 export class Listener {
   readonly told: Told[] = [];
   private readonly port: number;
@@ -32,7 +32,7 @@ export class Listener {
     return response as Record<string, unknown>;
   }
 
-  /** The same, without keeping the response: for requests that wait for others. */
+  /** Like `say`, but does not record the response. Used for requests that block on other requests. */
   async ask(key: number, version: number, message: object): Promise<object> {
     const client = await TestConnection.connect(this.port);
     this.clients.push(client);
@@ -43,7 +43,7 @@ export class Listener {
     this.told.push([label, this.plain(response)]);
   }
 
-  /** From now on this text is told as `name`. */
+  /** Replaces `text` with `name` in the responses recorded from now on. */
   name(text: string, name: string): string {
     this.names.set(text, name);
     return text;
@@ -115,7 +115,7 @@ function int32(value: number): Buffer {
   return buffer;
 }
 
-/** Finds the coordinator until it is there and has read its partition. */
+/** Waits until the coordinator exists and has loaded its partition. */
 export async function awaitCoordinator(node: Listener): Promise<void> {
   for (;;) {
     const found = (await node.ask(apiKey.FindCoordinator, 4, { coordinatorKeys: ['any'] })) as {

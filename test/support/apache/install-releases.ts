@@ -1,4 +1,4 @@
-/** Installs both releases of Apache Kafka, for which the first tests would otherwise wait. */
+/** Installs both Apache Kafka releases up front, so that the first tests do not have to wait. */
 import { apacheKafkaClasspath } from './apache-kafka.ts';
 
 for (const release of ['newest', 'previous'] as const) {

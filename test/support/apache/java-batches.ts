@@ -63,9 +63,9 @@ export type JavaRequest =
   | { readonly op: 'read'; readonly batch: string };
 
 export interface JavaResponse {
-  /** Base64, after all but `read`. */
+  /** Base64. Set for every request except `read`. */
   readonly batch?: string;
-  /** After `read`. */
+  /** Set for `read` requests. */
   readonly batches?: readonly JavaReadBatch[];
   readonly error?: string;
 }

@@ -1,16 +1,16 @@
 /**
- * Apache Kafka's assignors break ties by the order of Java's hash tables, ours by the order in which members joined and
- * by the names of topics. With ids that are chosen here, both orders are the same.
+ * Apache Kafka's assignors break ties by Java's hash table order, while ours use join order and topic names. These
+ * helpers choose IDs for which both orders agree.
  */
 import { javaHash } from '#engine/protocol/group-partition.ts';
 import { uuidToBytes } from '#engine/protocol/uuid.ts';
 
-/** The places of a small hash table. */
+/** The number of buckets in a small hash table. */
 export const tablePlaces = 16;
 
 const placeOf = (hash: number): number => (hash ^ (hash >>> 16)) & (tablePlaces - 1);
 
-/** `name` with an ending that gives it this place in the table. */
+/** Appends a suffix to `name` so that it hashes to the given bucket. */
 export function idAtPlace(name: string, place: number): string {
   for (let ending = 0; ; ending++) {
     const id = `${name}.${ending}`;

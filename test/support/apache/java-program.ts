@@ -1,6 +1,6 @@
 /**
- * Java programs of ours, compiled once. Java also runs a source file as it is, but compiles it at each start, which takes
- * longer than what most of our programs then do.
+ * Compiles our Java programs once. Java can run a source file directly, but recompiles it every time, which takes
+ * longer than most of these programs run.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -11,13 +11,13 @@ const cache = resolve(import.meta.dirname, '../../../.cache/java-programs');
 /** These halve the CPU time for one small file. */
 const quickCompiler = ['-proc:none', '-J-XX:TieredStopAtLevel=1', '-J-XX:+UseSerialGC'];
 
-/** Arguments of `java` that run the program of a source file, before its own. The class path may be empty. */
+/** Returns the `java` arguments that precede the program's own. The class path may be empty. */
 export function javaProgram(source: string, classpath = ''): string[] {
   const name = basename(source, '.java');
   const stamp = createHash('sha256').update(classpath).update(readFileSync(source)).digest('hex').slice(0, 16);
   const classes = join(cache, `${name}-${stamp}`);
   if (!existsSync(classes)) compile(source, classpath, classes);
-  // After the class path: the archive of Apache's classes holds for a class path that begins with its own.
+  // Our classes come last, because the class archive is only valid if its class path is a prefix of this one.
   return ['-cp', classpath === '' ? classes : `${classpath}:${classes}`, name];
 }
 
@@ -29,7 +29,7 @@ function compile(source: string, classpath: string, classes: string): void {
     const { status, stderr, error } = spawnSync('javac', args, { encoding: 'utf8' });
     if (error !== undefined) throw error;
     if (status !== 0) throw new Error(`javac could not compile ${source}: ${stderr}`);
-    // Another process may have been as quick.
+    // Another process may have compiled the program concurrently.
     if (!existsSync(classes)) renameSync(partial, classes);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -1,4 +1,4 @@
-/** A Java process that listens on loopback for the time of a test. */
+/** A Java process that listens on loopback for the duration of a test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -9,7 +9,7 @@ export interface JavaServer {
   readonly pid: number;
   /** Both standard streams so far. */
   output(): string;
-  /** Sends the signal, and waits for the end. */
+  /** Sends the signal and waits for the process to exit. */
   end(signal: NodeJS.Signals): Promise<void>;
 }
 
@@ -18,7 +18,7 @@ export function writeProperties(file: string, properties: Readonly<Record<string
   writeFileSync(file, lines.join(''));
 }
 
-/** Resolves when the port takes connections. */
+/** Resolves when the port accepts connections. */
 export async function startJavaServer(name: string, args: readonly string[], port: number): Promise<JavaServer> {
   const child = spawn('java', args, { stdio: ['ignore', 'pipe', 'pipe'] });
   dieWithUs(child);

@@ -15,7 +15,7 @@ const logDirectory = join(home, 'data');
 mkdirSync(logDirectory);
 const file = join(home, 'server.properties');
 writeFileSync(file, propertiesText(plainNode(port!, controllerPort!, logDirectory)));
-// Java archives only what it loaded from jars, so the program that formats and starts in one go is no use here.
+// Java only archives classes from jars, so our combined format-and-start program cannot be used here.
 const formatted = await runTool(
   'kafka.tools.StorageTool',
   ['format', '--standalone', '-t', 'bWlsbHJhY2UtdGVzdC0wMQ', '-c', file],
@@ -29,5 +29,5 @@ const node = await startApacheKafka({
   format: false,
   jvmFlags: [`-XX:ArchiveClassesAtExit=${archive}`],
 });
-// It writes the archive when it is told to end.
+// The JVM writes the archive at shutdown.
 await node.stop();

@@ -1,4 +1,4 @@
-/** Of the internal topics of a single node. */
+/** Settings for the internal topics of a single node. */
 export const smallGroups = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '1',
@@ -11,7 +11,7 @@ export const smallGroups = {
   'group.initial.rebalance.delay.ms': '0',
 };
 
-/** Properties of a plain single node, small in all things. */
+/** The properties of a minimal single node. */
 export function plainNode(port: number, controllerPort: number, logDirectory: string): Record<string, string> {
   return {
     'process.roles': 'broker,controller',

@@ -7,8 +7,8 @@ import { committedValues } from './transactional-copier.ts';
 const program = join(import.meta.dirname, 'java/QuickTransactions.java');
 
 /**
- * Java's producer commits so many transactions, and aborts as many between them, as quickly as it can. None may fail,
- * and the topic, which has one partition and is made here, must have the committed records in their order.
+ * Uses the Java producer to commit `count` transactions and abort as many in between, as fast as possible. None may
+ * fail, and the new single-partition topic must contain the committed records in order.
  */
 export async function runQuickTransactions(
   client: Client,

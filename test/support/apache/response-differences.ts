@@ -1,15 +1,15 @@
-/** Brings responses of two brokers to a form in which only what should be equal is left. */
+/** Normalizes two brokers' responses, leaving only the parts that should be equal. */
 
 export interface NodeFacts {
   readonly port: number;
   readonly logDirectory: string;
-  /** From ids of topics to their names. */
+  /** Maps topic IDs to names. */
   readonly topicNames: ReadonlyMap<string, string>;
-  /** Texts of errors are to be the same, too. */
+  /** Whether error messages must match too. */
   readonly hasSameTexts?: boolean;
 }
 
-/** Fields whose values are a matter of the machine, the clock or chance: what is kept is whether there is one. */
+/** Fields that are random or depend on the machine or the clock. Only their presence is compared. */
 const accidental = new Set([
   'clusterId',
   'totalBytes',
@@ -18,11 +18,11 @@ const accidental = new Set([
   'errorMessage',
   'batchIndexErrorMessage',
 ]);
-/** Texts about records that are refused are our own. */
+/** Millrace has its own messages for rejected records. */
 const refusedRecords = /^(One or more records|\d+ of the batch's records)/;
-/** Texts of our own. */
+/** Fields for which Millrace has its own wording. */
 const ownWords = new Set(['documentation']);
-/** What lists are sorted by: their order is no part of a response. */
+/** The sort keys for lists, whose order in a response is not significant. */
 const identities = [
   'name',
   'topic',
@@ -68,7 +68,7 @@ function comparableField(field: string, value: unknown, facts: NodeFacts): unkno
   return comparable(value, facts);
 }
 
-/** A topic may come up more than once in a list of responses: errors of partitions first, or last. */
+/** Merges repeated entries for a topic, which occur when failed partitions are listed first or last. */
 function merged(responses: readonly Record<string, unknown>[]): unknown[] {
   const topics = new Map<string, Record<string, unknown>>();
   for (const response of responses) {

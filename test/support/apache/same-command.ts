@@ -6,9 +6,9 @@ import { runCommand } from '../../../cli/kit/run-command.ts';
 import { type ApacheTools, type ToolResult, tool } from './apache-tools.ts';
 
 /**
- * `kafka-topics --create --topic orders@`: words with spaces stand in single quotes. Apache's command and ours run one
- * after the other on the same cluster; each sees another word of seven letters in place of `@`, so that both can create
- * the same things.
+ * A command line such as `kafka-topics --create --topic orders@`. Arguments with spaces go in single quotes. Apache
+ * Kafka's command and ours run in turn on the same cluster. Each gets a different seven-letter word in place of `@`, so
+ * that both can create the same resources.
  */
 export type Line =
   | string
@@ -20,9 +20,9 @@ export type Line =
     };
 
 export interface Comparison {
-  /** Put after the words of each line, such as `['--bootstrap-server', address]`. */
+  /** Arguments appended to each line, such as `['--bootstrap-server', address]`. */
   readonly more?: readonly string[];
-  /** Replaced in both outputs: ids, times and what else differs by nature. */
+  /** Replacements for both outputs, to mask IDs, times and other values that always differ. */
   readonly replace?: readonly (readonly [RegExp, string | ((found: string) => string)])[];
 }
 
@@ -35,7 +35,7 @@ const mainClasses: Readonly<Record<string, string>> = Object.fromEntries(
   ]),
 );
 
-/** Throws an AssertionError that shows what both printed for the lines where that differs. */
+/** Throws an AssertionError with both outputs of every command line whose output differs. */
 export async function compareCommands(
   tools: ApacheTools,
   lines: readonly Line[],
@@ -60,7 +60,7 @@ export async function compareCommands(
   assert.equal(shown(actual), shown(expected));
 }
 
-/** Runs a command of ours in this process. */
+/** Runs one of our commands in this process. */
 export async function runOurs(run: Command, parameters: readonly string[], input = ''): Promise<ToolResult> {
   const stdout = new Collector();
   const stderr = new Collector();
@@ -113,20 +113,18 @@ function inFixedOrder(text: string): string {
   });
 }
 
-/** The help text is each side's own. */
+/** Removes the help text, which differs between the two. */
 function withoutHelp(text: string): string {
   return text.replace(/^Option (\(\* = required\))? *Description[\s\S]*/m, '');
 }
 
-/** Some of Apache's errors lack the end of their line. */
+/** Some of Apache Kafka's errors lack a trailing newline. */
 function withoutJava({ code, stdout, stderr }: ToolResult): ToolResult {
   const shown = withoutTraces(stdout, '');
   return { code, stdout: shown, stderr: withoutTraces(stderr, shown).replace(/(?<=[^\n])$/, '\n') };
 }
 
-/**
- * Without stack traces and the log. Where a command shows an exception, its message counts if it was not printed before.
- */
+/** Removes stack traces and log lines. An exception's message is kept unless it was already printed. */
 function withoutTraces(text: string, before: string): string {
   const kept: string[] = [];
   let hasTrace = false;

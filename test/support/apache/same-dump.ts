@@ -1,4 +1,4 @@
-/** Compares what `kafka-dump-log.sh` and Apache Kafka's tool print of the same files. */
+/** Compares the output of `kafka-dump-log.sh` and of Apache Kafka's tool for the same files. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { run } from '../../../cli/kafka/kafka-dump-log.ts';
 import { type ApacheTools, type ToolResult, tool } from './apache-tools.ts';
 import { runOurs } from './same-command.ts';
 
-/** Runs both. The words that explain an error differ, and Apache's tool names files in the order of a hash table. */
+/** Runs both tools. Their error wording differs, and Apache Kafka's tool lists files in hash table order. */
 export async function compareDumps(tools: ApacheTools, parameters: readonly string[]): Promise<ToolResult> {
   const expected = await tools.run(tool.dumpLogSegments, parameters);
   const actual = await runOurs(run, parameters);
@@ -18,7 +18,7 @@ export async function compareDumps(tools: ApacheTools, parameters: readonly stri
     assert.equal(texts[0], texts[1], line);
     assert.deepEqual(actual.stderr.split('\n').sort(), expected.stderr.split('\n').sort(), line);
   } else {
-    // One of them may show more of what is damaged.
+    // One tool may print more of a corrupt file than the other.
     const [shorter = '', longer = ''] = texts.sort((a, b) => a.length - b.length);
     assert.ok(longer.startsWith(shorter), `${line}\n${longer}\n${shorter}`);
     assert.notEqual(actual.stderr, '', line);
@@ -26,7 +26,7 @@ export async function compareDumps(tools: ApacheTools, parameters: readonly stri
   return actual;
 }
 
-/** The files below a directory whose names end so, and whose paths have `part`, as `--files` takes them. */
+/** Returns a `--files` value with the files under `directory` that end in `end` and whose paths contain `part`. */
 export function filesBelow(directory: string, end: string, part = ''): string {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();
   return names

@@ -1,6 +1,4 @@
-/**
- * Sends requests about one share group to one broker, and notes its responses and records in a form that two can share.
- */
+/** Sends share group requests to one broker, and captures its responses and log records in a comparable form. */
 import assert from 'node:assert/strict';
 import { metadataHash } from '#engine/groups/consumer/metadata-hash.ts';
 import { decodeGroupRecord, encodeGroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
@@ -24,7 +22,7 @@ export class ShareWitness {
   readonly notes: (readonly [string, unknown])[] = [];
   readonly groupId: string;
   readonly client: NodeClient;
-  /** Assignors may give the same shares to other members. */
+  /** Different assignors may give equivalent assignments to different members. */
   hidesAssignments = false;
   /** The topics that exist, by name. */
   readonly topics = new Map<string, { topicId: string; partitions: number }>();
@@ -61,7 +59,7 @@ export class ShareWitness {
     return this.client.wire.call<Response>(apiKey[api], version, request);
   }
 
-  /** Notes the response, and the records that it leads to. */
+  /** Captures the response and the log records that the request produces. */
   async ask<Response>(api: keyof typeof apiKey, request: object, version?: number): Promise<Response> {
     const label = `${api} ${JSON.stringify(this.plain(request))}`;
     const response = await this.call<Response>(api, request, version).catch((cause: unknown) => {
@@ -72,7 +70,7 @@ export class ShareWitness {
     return response;
   }
 
-  /** Creates a topic, gives it more partitions, or with 0 deletes it. */
+  /** Creates or expands a topic, or deletes it if `partitions` is 0. */
   async setTopic(name: string, partitions: number): Promise<void> {
     const known = this.topics.get(name);
     if (partitions === 0) await this.client.deleteTopics([name]);
@@ -82,7 +80,7 @@ export class ShareWitness {
         topics: [{ name, count: partitions, assignments: null }],
         timeoutMs: 60_000,
       });
-    // Apache's coordinators get an image after the rest of the broker, but before it gets the next.
+    // Apache Kafka's coordinators get each image after the rest of the broker, but before the next image arrives.
     const configs = [
       { name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: `${6000 + this.notes.length}` },
     ];
@@ -103,7 +101,7 @@ export class ShareWitness {
     await this.noteRecords(`${name} has ${partitions} partitions`);
   }
 
-  /** Waits until the group has nothing under way. */
+  /** Waits until the group has no operations in progress. */
   private async noteRecords(label: string): Promise<void> {
     const ofGroup: unknown[] = [];
     await until(async () => {
@@ -116,14 +114,14 @@ export class ShareWitness {
       return isCurrent && (initializing?.size ?? 0) === 0;
     }, `after ${label}, the group has nothing under way`);
     const states = await this.newRecords(shareStateTopic, decodeStateRecord, encodeStateRecord);
-    // Snapshots that only repeat a state come with time.
+    // Ignore periodic snapshots, which only repeat the state.
     const ofState = states.filter(({ key, kind, value }) => {
       return key.groupId === this.groupId && (kind === 'update' || value?.createTimestamp === value?.writeTimestamp);
     });
     this.notes.push([`records after ${label}`, [...inOneOrder(ofGroup), this.plain(ofState)]]);
   }
 
-  /** Our codecs give each record the bytes that it has in the log. */
+  /** Also checks that our codecs re-encode each record to the bytes in the log. */
   private async newRecords<Rec>(
     topic: string,
     decode: (key: Uint8Array, value: Uint8Array | null) => Rec | null,
@@ -150,7 +148,7 @@ export class ShareWitness {
     return [{ epoch: record.value.epoch, hashOf: this.hashedTopics(record.value.metadataHash) }];
   }
 
-  /** The topics whose hash this is. */
+  /** Returns the set of topics that produces this hash. */
   private hashedTopics(hash: bigint): string[] {
     const find = (name: string) => ({ ...this.topics.get(name)!, name, replicaRacks: () => [] });
     let subsets: string[][] = [[]];
@@ -158,7 +156,7 @@ export class ShareWitness {
     return subsets.find((some) => metadataHash(some, find) === hash) ?? ['unknown'];
   }
 
-  /** Without ids, times, wording, and the order of lists, which in Apache Kafka is that of hash tables. */
+  /** Normalizes IDs, times, wording and the order of lists, which in Apache Kafka is hash table order. */
   private plain(value: unknown, field = ''): unknown {
     if (this.hidesAssignments && /^(assignment|assigned)$/.test(field)) return 'hidden';
     if (/^(atMs|createTimestamp|writeTimestamp)$/.test(field)) return Number(value) > 0;
@@ -168,7 +166,7 @@ export class ShareWitness {
     if (Array.isArray(value)) {
       const items = value.map((item) => this.plain(item));
       if (field === 'stateBatches') return items;
-      // Apache Kafka also lists topics that a member has no partition of any more.
+      // Apache Kafka also lists topics in which a member no longer has any partitions.
       return sorted(field === 'topicPartitions' ? items.filter((_, at) => value[at].partitions.length > 0) : items);
     }
     if (value === null || typeof value !== 'object') return value;
@@ -183,14 +181,14 @@ function sorted(items: readonly unknown[]): unknown[] {
   return items.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
 }
 
-/** The order of a group's records counts, but for the targets of one assignment. */
+/** The order of a group's records matters, except among the target records of one assignment. */
 function inOneOrder(records: readonly unknown[]): unknown[] {
   const isTarget = (record: unknown): boolean => (record as { part?: string }).part === 'target';
   const targets = sorted(records.filter(isTarget)).values();
   return records.map((record) => (isTarget(record) ? targets.next().value : record));
 }
 
-/** Until the broker has both internal topics, and serves their only partitions. */
+/** Waits until the broker serves the single partition of both internal topics. */
 async function awaitCoordinators({ wire }: NodeClient): Promise<void> {
   for (const [keyType, key] of [
     [0, 'g'],

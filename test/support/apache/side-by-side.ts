@@ -1,4 +1,4 @@
-/** The same calls of Apache's tools to a node of ours and to one of Apache Kafka; what they say is to be the same. */
+/** Runs Apache Kafka's tools against both Millrace and Apache Kafka, and expects the same output. */
 import assert from 'node:assert/strict';
 import { informed } from '../clients/quorum-calls.ts';
 import { type Millrace, plainProperties, startMillrace } from '../nodes/millrace.ts';
@@ -6,11 +6,11 @@ import { type ApacheKafka, startApacheKafka } from './apache-broker.ts';
 import { ApacheTools, type ToolOptions } from './apache-tools.ts';
 import { plainNode } from './plain-node.ts';
 
-/** What is put in the place of a node's own words before two outputs are compared. */
+/** Replaces node-specific text before two outputs are compared. */
 export type Substitution = readonly [string | RegExp, string];
 
 export interface SideBySideOptions extends ToolOptions {
-  /** What differs beyond the usual. */
+  /** Additional substitutions. */
   readonly also?: readonly Substitution[];
 }
 
@@ -19,8 +19,8 @@ export interface SideBySide {
   readonly theirs: ApacheKafka;
   readonly tools: ApacheTools;
   /**
-   * Runs a tool with `--bootstrap-server` in front of `args` on both and asserts that status and output are the same
-   * but for ids, ports, times and directories. Returns what our node made it say.
+   * Runs a tool against both nodes, with `--bootstrap-server` before `args`. Asserts that status and output match,
+   * apart from IDs, ports, times and directories. Returns the output for Millrace.
    */
   same(mainClass: string, args: readonly string[], options?: SideBySideOptions): Promise<string>;
   close(): Promise<void>;
@@ -69,7 +69,7 @@ export async function startSideBySide(): Promise<SideBySide> {
   };
 }
 
-/** With the properties that Apache's is given, for `--describe --all` shows them; each has its own places. */
+/** Uses Apache Kafka's properties, apart from ports and directories, because `--describe --all` prints them. */
 function startWithTheirProperties(): Promise<Millrace> {
   const places = plainProperties(0, 0, '');
   const properties = Object.entries(plainNode(0, 0, '')).filter(([key]) => !(key in places));

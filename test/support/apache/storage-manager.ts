@@ -1,4 +1,4 @@
-/** Our stores of segments beside a RemoteStorageManager in Java: each reads and deletes what the other wrote. */
+/** Tests our segment stores against a Java RemoteStorageManager: each reads and deletes what the other wrote. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ export class JavaCalls {
   private readonly root = makeTempDir('millrace-rsm-');
   private readonly lines: string[] = [];
 
-  /** Returns a reader of the files that the call leaves. */
+  /** Returns a function that reads the call's output files. */
   add(call: 'copy' | 'fetch' | 'delete', keys: Keys, { segment, content }: Sample): (name: string) => Buffer | null {
     const directory = mkdtempSync(join(this.root, call));
     const leaderEpochs = segment.leaderEpochs.map(({ epoch, startOffset }) => `${epoch}@${startOffset}`);

@@ -1,4 +1,4 @@
-/** Apache Kafka's copier: it reads a topic and writes its records to another, with the offsets, in transactions. */
+/** Runs Apache Kafka's transactional copier, which copies records between topics and commits offsets atomically. */
 import type { Client } from '../../../client/client.ts';
 import type { CommandResult } from '../nodes/run-command.ts';
 import { until } from '../nodes/until.ts';
@@ -6,7 +6,7 @@ import { runTool } from './apache-kafka.ts';
 
 export interface Copy {
   readonly bootstrap: string;
-  /** Its partition 0 is copied, up to its present end. */
+  /** The topic whose partition 0 is copied, up to its current end. */
   readonly source: string;
   readonly target: string;
   readonly group: string;
@@ -30,7 +30,7 @@ export function copyInTransactions(copy: Copy): Promise<CommandResult> {
   return runTool('org.apache.kafka.tools.TransactionalMessageCopier', [...Object.entries(args).flat(), ...flags]);
 }
 
-/** Records of numbers from 0 on, in a topic's partition 0. */
+/** Writes consecutive numbers, starting at 0, to partition 0 of a topic. */
 export async function writeNumbers(client: Client, topic: string, count: number): Promise<void> {
   await using producer = client.producer();
   for (let number = 0; number < count; number++) {
@@ -39,7 +39,7 @@ export async function writeNumbers(client: Client, topic: string, count: number)
   await producer.flush();
 }
 
-/** What is wrong with a topic whose committed records should be each number below `count` once. */
+/** Checks that each number below `count` was committed exactly once, and returns the discrepancies. */
 export async function wrongNumbers(client: Client, topic: string, count: number): Promise<string[]> {
   const times = new Array<number>(count).fill(0);
   for (const value of await committedValues(client, topic)) times[Number(value)]! += 1;
@@ -61,7 +61,7 @@ export async function committedValues(client: Client, topic: string): Promise<st
   return values;
 }
 
-/** Ends of a topic's partitions, open transactions included. */
+/** Returns the end offsets of a topic's partitions, including open transactions. */
 export async function endsOf(client: Client, topic: string) {
   const { partitions } = await client.admin.topic(topic);
   const asked = partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const }));

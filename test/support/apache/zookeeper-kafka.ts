@@ -1,4 +1,6 @@
-/** Apache Kafka in ZooKeeper mode for the time of a test: one ZooKeeper server, and one or more brokers. */
+/**
+ * Runs Apache Kafka in ZooKeeper mode for the duration of a test, with one ZooKeeper server and one or more brokers.
+ */
 import { readdirSync } from 'node:fs';
 import { connect as connectSocket } from 'node:net';
 import { join } from 'node:path';
@@ -22,7 +24,7 @@ const releases = {
     authorizer: 'kafka.security.authorizer.AclAuthorizer',
   },
   '2.1': {
-    // It came with ZooKeeper 3.4, whose client cannot resolve addresses on Java 14 and later.
+    // Kafka 2.1 shipped with ZooKeeper 3.4, whose client cannot resolve addresses on Java 14 and later.
     artifacts: ['org.apache.kafka:kafka_2.12:2.1.1', 'org.apache.zookeeper:zookeeper:3.5.10'],
     authorizer: 'kafka.security.auth.SimpleAclAuthorizer',
   },
@@ -32,20 +34,20 @@ export type ZooKeeperRelease = keyof typeof releases;
 type Properties = Readonly<Record<string, string>>;
 
 interface BrokerPorts {
-  /** From 1. */
+  /** IDs start at 1. */
   readonly id: number;
-  /** Of the listener PLAINTEXT, which is for clients. */
+  /** The port of the PLAINTEXT listener, for clients. */
   readonly port: number;
-  /** Of the listener INTERNAL, which is for the controller and other brokers and must stay unauthenticated. */
+  /** The port of the INTERNAL listener, for the controller and other brokers. It must stay unauthenticated. */
   readonly controllerPort: number;
 }
 
 export interface ZooKeeperKafkaOptions {
-  /** 3.9 otherwise. */
+  /** Defaults to 3.9. */
   readonly release?: ZooKeeperRelease;
-  /** 1 otherwise. */
+  /** Defaults to 1. */
   readonly brokers?: number;
-  /** Added to, and winning over, the properties of each broker. */
+  /** Extends and overrides each broker's properties. */
   readonly properties?: Properties | ((broker: BrokerPorts) => Properties);
   /** Enables the release's authorizer, with `User:ANONYMOUS` as a super user. */
   readonly hasAuthorizer?: boolean;
@@ -53,9 +55,9 @@ export interface ZooKeeperKafkaOptions {
 }
 
 export interface ZooKeeperBroker extends ApacheKafka, BrokerPorts {
-  /** SIGTERM, and waits for the end. The log directory stays. */
+  /** Sends SIGTERM and waits for the process to exit. The log directory is kept. */
   stop(): Promise<void>;
-  /** Kills it if it runs, and starts it with the same ports and data once its ZooKeeper session has expired. */
+  /** Kills the broker if needed, and restarts it with the same ports and data once its ZooKeeper session expires. */
   restart(): Promise<void>;
 }
 
@@ -103,7 +105,7 @@ export async function startZooKeeperKafka(options: ZooKeeperKafkaOptions = {}): 
     removeTempDir(home);
   };
   const restart = async (): Promise<void> => {
-    // A broker that is still starting could not be killed after another has failed.
+    // Wait for all brokers even if one fails, because a broker that is still starting cannot be killed.
     const results = await Promise.allSettled(brokers.map((broker) => broker.restart()));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     await onAll((broker) => broker.untilKnows(brokers));
@@ -156,7 +158,7 @@ function startZooKeeper({ release }: ZooKeeperKafkaOptions, home: string, port: 
     dataDir: join(home, 'zookeeper'),
     clientPortAddress: '127.0.0.1',
     clientPort: String(port),
-    // Sessions expire at a tick.
+    // Sessions only expire on a tick.
     tickTime: '200',
     maxSessionTimeout: '600000',
     forceSync: 'no',
@@ -235,7 +237,7 @@ class Broker implements ZooKeeperBroker {
     await this.untilKnows([this]);
   }
 
-  /** A broker listens before the controller has told it of the other brokers and of its own topics. */
+  /** A broker starts listening before it has received the other brokers and its topics from the controller. */
   async untilKnows(brokers: readonly BrokerPorts[]): Promise<void> {
     const knowsAll = async (): Promise<boolean> => {
       await using client = await connect({ bootstrap: `127.0.0.1:${this.controllerPort}` });

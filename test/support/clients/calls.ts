@@ -1,4 +1,4 @@
-/** What tests ask of a node: over a connection with `NodeClient`, or once, over a connection of its own. */
+/** Common requests for tests, sent either through a `NodeClient` or over a one-off connection. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -31,7 +31,7 @@ type Configs = Readonly<Record<string, string>>;
 
 export interface TopicOptions {
   readonly configs?: Configs;
-  /** How many each partition has, or which; one otherwise. */
+  /** The replication factor or an explicit assignment. Defaults to one replica. */
   readonly replicas?: number | readonly (readonly number[])[];
 }
 
@@ -66,7 +66,7 @@ export function fetch(
 export class NodeClient {
   readonly wire: TestConnection;
 
-  /** Over a connection that is the caller's to close. */
+  /** The caller must close the connection. */
   constructor(wire: TestConnection) {
     this.wire = wire;
   }
@@ -101,7 +101,7 @@ export class NodeClient {
     return response.responses.map(({ errorCode }) => errorCode);
   }
 
-  /** One batch of values, one of `count` records of `valueBytes`, or ready bytes. */
+  /** Produces either a prebuilt batch, or one of `count` records with `valueBytes` each. */
   async produce(
     topic: string,
     partition = 0,
@@ -123,19 +123,19 @@ export class NodeClient {
     return response.responses[0].partitions[0].errorCode;
   }
 
-  /** Of the cluster, and of the topics that are named. */
+  /** Returns the metadata of the cluster and of the named topics. */
   metadata(...names: readonly string[]): Promise<MetadataResponse> {
     const topics = names.map((name) => ({ name }));
     return this.wire.call<MetadataResponse>(apiKey.Metadata, 12, { topics, allowAutoTopicCreation: false });
   }
 
-  /** -1: nobody leads it. */
+  /** Returns -1 if the partition has no leader. */
   async leader(name: string, partition: number): Promise<number> {
     const response = await this.metadata(name);
     return response.topics[0].partitions.find(({ partitionIndex }) => partitionIndex === partition)!.leaderId;
   }
 
-  /** `timestamp` -2: the log start, -1: its end. */
+  /** A `timestamp` of -2 requests the log start offset, and -1 the end offset. */
   async offset(topic: string, partition: number, timestamp: number): Promise<number> {
     const partitions = [{ partitionIndex: partition, currentLeaderEpoch: -1, timestamp: BigInt(timestamp) }];
     const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions }] };
@@ -157,7 +157,7 @@ export class NodeClient {
     return this.alterConfigs(2, topic, configs);
   }
 
-  /** `broker`: its id; of all of them otherwise. */
+  /** `broker` is a broker ID. If it is omitted, the config applies to all brokers. */
   setBrokerConfig(name: string, value: string, broker = ''): Promise<number> {
     return this.alterConfigs(4, broker, { [name]: value });
   }
@@ -177,7 +177,7 @@ export class NodeClient {
     return partitions.map((index) => found.find(({ partitionIndex }) => partitionIndex === index)!.errorCode);
   }
 
-  /** Where a partition's log lies, and (`future`) where it is moved to. */
+  /** Returns the log directories of a partition's current and future replicas. */
   async placeOf(topic: string, partition: number): Promise<{ current: string | null; future: string | null }> {
     const place: { current: string | null; future: string | null } = { current: null, future: null };
     for (const { logDir, topics } of await this.logDirs()) {
@@ -214,8 +214,8 @@ export function requestTopic(port: number, name: string, partitions = 1, options
 }
 
 /**
- * For `eventually`: asks for a topic, and returns whether it is there now, perhaps since an earlier try whose response
- * did not come in time.
+ * Requests a topic and returns whether it now exists, for use with `eventually`. An earlier attempt that timed out may
+ * have created it.
  */
 export async function isTopicMade(
   port: number,
@@ -237,7 +237,7 @@ export async function listTopics(port: number): Promise<string[]> {
   return topics.map(({ name }) => name ?? '');
 }
 
-/** Every value of a partition, in the order of the log, with a check that offsets are dense. */
+/** Reads all values of a partition in log order, and checks that the offsets are contiguous. */
 export async function readAll(port: number, topic: string, partition: number): Promise<Buffer[]> {
   return once(port, async ({ wire }) => {
     const values: Buffer[] = [];

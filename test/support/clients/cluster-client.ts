@@ -1,10 +1,10 @@
-/** Asks nodes of a cluster that may be dead, paused or unreachable. */
+/** A client for a cluster whose nodes may be dead, paused or unreachable. */
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { DescribeQuorumResponse } from '../../../engine/protocol/generated/describe-quorum-response.js';
 import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
 import { TestConnection } from './test-connection.ts';
 
-/** There was no response: nobody knows whether the request was carried out. */
+/** No response arrived, so the outcome of the request is unknown. */
 export class NoResponse extends Error {
   override readonly name = 'NoResponse';
 }
@@ -24,10 +24,7 @@ export class ClusterClient {
   private readonly ports: ReadonlyMap<number, number>;
   private readonly connections = new Map<number, Promise<TestConnection>>();
   private readonly leaders = new Map<string, number>();
-  /**
-   * By topic's id and partition, the newest that was heard of: a node that was unreachable, or paused, tells of an
-   * older one.
-   */
+  /** The highest leader epoch seen, by topic ID and partition. A node that was unreachable or paused may be behind. */
   private readonly leaderEpochs = new Map<string, number>();
   private nextAsked = 0;
 
@@ -56,7 +53,7 @@ export class ClusterClient {
       const responded = this.connection(nodeId).then((client) => client.call(key, version, message));
       return (await Promise.race([responded, late])) as Response;
     } catch (error) {
-      // What comes later on this connection responds to requests that were given up.
+      // Any later responses on this connection would belong to abandoned requests.
       this.drop(nodeId);
       throw error instanceof NoResponse ? error : new NoResponse(`node ${nodeId}: ${(error as Error).message}`);
     } finally {
@@ -64,25 +61,25 @@ export class ClusterClient {
     }
   }
 
-  /** Whom to ask for a partition, as far as is known; null where nobody leads it. Throws NoResponse. */
+  /** Returns the partition's last known leader, or null if it has none. Throws NoResponse. */
   async leaderOf(topic: string, partition: number): Promise<number | null> {
     const key = `${topic}/${partition}`;
     if (!this.leaders.has(key)) await this.lookUp(topic);
     return this.leaders.get(key) ?? null;
   }
 
-  /** What was known of the leader was wrong, or is not to be relied on. */
+  /** Invalidates the cached leader. */
   forgetLeader(topic: string, partition: number): void {
     this.leaders.delete(`${topic}/${partition}`);
   }
 
-  /** The active controller, as some node has it; null for none. Throws NoResponse. */
+  /** Returns the active controller according to some node, or null if there is none. Throws NoResponse. */
   async activeController(): Promise<number | null> {
     const quorum = await this.quorum();
     return quorum?.leaderId ?? null;
   }
 
-  /** How far the controllers are in the metadata log, as the active one has it; null for none. Throws NoResponse. */
+  /** Returns the active controller's view of the quorum, or null if there is none. Throws NoResponse. */
   async quorum(): Promise<Quorum | null> {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
     const response = await this.anyone<DescribeQuorumResponse>(apiKey.DescribeQuorum, describeQuorumVersion, {
@@ -123,7 +120,7 @@ export class ClusterClient {
     return response;
   }
 
-  /** Another one each time: who does not respond is not asked again at once. */
+  /** Rotates through the nodes, so that an unresponsive one is not retried immediately. */
   private async anyone<Response>(key: number, version: number, message: object): Promise<Response> {
     const nodeIds = [...this.ports.keys()];
     const nodeId = nodeIds[this.nextAsked++ % nodeIds.length];

@@ -20,7 +20,7 @@ export interface Membership {
 
 export class ConsumerMember {
   epoch = 0;
-  /** The interval for heartbeats that the coordinator wants. */
+  /** The heartbeat interval that the coordinator requested. */
   intervalMs = 0;
   /** The partitions that the coordinator has assigned. */
   assigned: NonNullable<ConsumerGroupHeartbeatResponse['assignment']>['topicPartitions'] = [];
@@ -31,7 +31,7 @@ export class ConsumerMember {
   private constructor(client: Client, membership: Membership) {
     this.client = client;
     this.membership = membership;
-    // The next heartbeat of the test shows errors.
+    // Errors surface in the test's next heartbeat.
     this.timer = setInterval(() => this.epoch > 0 && this.beat().catch(() => {}), keepAliveMs);
     this.timer.unref();
   }
@@ -48,7 +48,7 @@ export class ConsumerMember {
     return this.assigned.reduce((count, { partitions }) => count + partitions.length, 0);
   }
 
-  /** Reports exactly its assigned partitions as its own. */
+  /** Reports that the member owns exactly its assigned partitions. */
   acknowledge(): Promise<void> {
     return this.beat({ topicPartitions: this.assigned });
   }

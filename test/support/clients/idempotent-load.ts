@@ -1,4 +1,4 @@
-/** Idempotent producers that send until they are told to stop, and send again whatever was not acknowledged. */
+/** Idempotent producers that run until they are stopped, and retry every unacknowledged batch. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import { fetch, newProducerId, produce } from './calls.ts';
@@ -26,7 +26,7 @@ export class IdempotentLoad {
   private isGivenUp = false;
   private running: Promise<unknown> = Promise.resolve();
 
-  /** It does not outlive the test, also where that fails. */
+  /** The load stops when the test ends, even if the test fails. */
   constructor(t: TestLife, port: number, topic: string, partitions: number) {
     t.after(() => {
       this.isStopping = true;
@@ -45,7 +45,7 @@ export class IdempotentLoad {
     this.running = Promise.all(all);
   }
 
-  /** Everything that was begun is acknowledged when this resolves. */
+  /** Resolves once every batch in flight has been acknowledged. */
   stop(): Promise<unknown> {
     this.isStopping = true;
     return this.running;
@@ -91,7 +91,7 @@ export class IdempotentLoad {
   }
 }
 
-/** Watches the high watermarks of a topic: the partitions of which one went back. */
+/** Monitors a topic's high watermarks, and records the partitions in which one decreased. */
 export class WatermarkMonitor {
   readonly wentBack: string[] = [];
   looks = 0;

@@ -7,7 +7,7 @@ export function kcatPath(): string | null {
   return process.env.MILLRACE_KCAT ?? findProgram('kcat') ?? findProgram('kafkacat');
 }
 
-/** Skips the test where there is no kcat. Returns whether the test can go on. */
+/** Skips the test if kcat is missing. Returns whether the test can continue. */
 export function requireKcat(t: Skippable): boolean {
   return kcatPath() !== null || skipForWant(t, 'kcat');
 }
@@ -15,6 +15,6 @@ export function requireKcat(t: Skippable): boolean {
 export function runKcat(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const path = kcatPath();
   if (path === null) throw new Error('kcat is not installed');
-  // What it asks of metadata and offsets it gives five seconds otherwise.
+  // By default, kcat times out metadata and offset queries after five seconds.
   return runCommand(path, ['-m', '120', ...args], options);
 }

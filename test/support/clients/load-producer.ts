@@ -1,4 +1,4 @@
-/** Producers that remember what was acknowledged, for tests that end the node under them. */
+/** Producers that track their acknowledged records, for tests that stop or kill the node under load. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode as errorCodes } from '#engine/protocol/errors.ts';
@@ -13,7 +13,7 @@ const initProducerIdVersion = 4;
 const recordsPerBatch = 3;
 const defaultRecordBytes = 200;
 
-/** The node gave the partition up, as one does that shuts down: what was sent is to be sent again, later. */
+/** The node has given up leadership, as it does at shutdown, so the batch must be retried later. */
 class LeaderGone extends Error {}
 
 interface Batch {
@@ -30,9 +30,9 @@ export interface LoadProducerOptions {
   readonly name: string;
   readonly topic: string;
   readonly partition: number;
-  /** Idempotent: what was in flight when the connection broke is sent again as it was. Else it is given up. */
+  /** Whether batches that were in flight at a disconnect are resent unchanged. Otherwise they are abandoned. */
   readonly idempotent: boolean;
-  /** At most 5 for an idempotent one. */
+  /** At most 5 for an idempotent producer. */
   readonly inFlight: number;
   readonly recordBytes?: number;
 }
@@ -54,7 +54,7 @@ export class LoadProducer {
     this.options = options;
   }
 
-  /** Runs until the connection breaks, the node gives the partition up, or `end` is called; then resolves. Any error of the broker's rejects. */
+  /** Runs until the connection breaks, the node gives up leadership, or `end` is called. Rejects on broker errors. */
   async run(port: number, onAcknowledged: () => void): Promise<void> {
     const client = await TestConnection.connect(port);
     try {
@@ -65,7 +65,7 @@ export class LoadProducer {
       while (again.length > 0 || !this.#isEnding) {
         const request = this.#send(client, again.shift() ?? this.#nextBatch()).then(onAcknowledged);
         inFlight.add(request);
-        // Awaited below; until then its failure is nobody's.
+        // The request is awaited below, so avoid an unhandled rejection until then.
         request.then(
           () => inFlight.delete(request),
           () => {},
@@ -84,14 +84,14 @@ export class LoadProducer {
     }
   }
 
-  /** Resends unacknowledged batches if it is idempotent, and nothing new; `run` goes on from there. */
+  /** Resends an idempotent producer's unacknowledged batches, but no new ones. `run` can continue afterwards. */
   async settle(port: number): Promise<void> {
     this.#isEnding = true;
     await this.run(port, () => {});
     this.#isEnding = false;
   }
 
-  /** An unacknowledged batch is sent again if it is idempotent; nothing new is begun. */
+  /** Stops sending new batches. An idempotent producer still resends unacknowledged ones. */
   end(): void {
     this.#isEnding = true;
   }
@@ -104,7 +104,7 @@ export class LoadProducer {
       this.#producerId = producerId;
       this.#producerEpoch = producerEpoch;
       if (errorCode === errorCodes.NONE) return;
-      // It has none yet, or stops before it gets any.
+      // The broker has no producer IDs yet, or is shutting down before it got any.
       if (errorCode !== errorCodes.COORDINATOR_LOAD_IN_PROGRESS)
         throw new Error(`${this.options.name}: InitProducerId: error ${errorCode}`);
       await sleep(20);

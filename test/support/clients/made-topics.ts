@@ -3,7 +3,7 @@ import type { ConsumerGroupConfig, GroupConfigSources } from '#engine/groups/typ
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { parseValues } from '#engine/metadata/config/values.ts';
 
-/** Topics that a test makes. The id of topic `a` begins with `a`. */
+/** Fake topics for tests. The ID of topic `a` starts with `a`. */
 export class MadeTopics implements GroupTopics {
   version = 1;
   newestTopicVersion = 1;

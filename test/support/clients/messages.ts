@@ -1,4 +1,4 @@
-/** Requests of producers and consumers as tests make them, and the records of a response. */
+/** Builds produce and fetch requests for tests, and extracts the records from responses. */
 import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '#native/checksum.ts';

@@ -1,4 +1,4 @@
-/** The command `millrace` in the test's process, which is much cheaper than in one of its own. */
+/** Runs the `millrace` command in the test's process, which is much cheaper than spawning it. */
 import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
 import { runCommand } from '../../../cli/kit/run-command.ts';
@@ -12,7 +12,7 @@ export class MillraceHere {
     this.server = server;
   }
 
-  /** `printed` grows while it runs, with both of its streams. Words in single quotes stay together. */
+  /** Starts a command. `printed` accumulates both output streams. Single quotes group words into one argument. */
   begin(line: string): { readonly printed: { text: string }; readonly ended: Promise<number> } {
     const printed = { text: '' };
     const out = new Writable({
@@ -26,7 +26,7 @@ export class MillraceHere {
     return { printed, ended: runCommand(run, [...words, '--server', this.server], streams) };
   }
 
-  /** What it printed, if it ends with this status. */
+  /** Asserts the command's exit status, and returns its output. */
   async run(line: string, status = 0): Promise<string> {
     const { printed, ended } = this.begin(line);
     assert.equal(await ended, status, printed.text);

@@ -37,7 +37,7 @@ export async function storedBatches(
   }
 }
 
-/** Waits until every replica here has exactly the batches of the source's leader. */
+/** Waits until every destination replica has exactly the same batches as the source's leader. */
 export async function untilMirrored(source: Client, local: Client, topic: string): Promise<void> {
   const isEqual = async (): Promise<boolean> => {
     const [theirs, ours] = await Promise.all([source, local].map((client) => client.admin.findTopic(topic)));

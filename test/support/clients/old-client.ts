@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createConnection, type Socket } from 'node:net';
 import { until } from '../nodes/until.ts';
 
-/** A client that knows no SaslAuthenticate. */
+/** A client that predates SaslAuthenticate. */
 export class OldClient {
   private readonly socket: Socket;
   private received = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-/** Transactions that stay open, on a broker with `transaction.partition.verification.enable=false` also hanging ones. */
+/** Creates open transactions, and hanging ones on a broker with `transaction.partition.verification.enable=false`. */
 import type { Client } from '../../../client/client.ts';
 import { throwIfError } from '../../../client/errors.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
@@ -34,7 +34,7 @@ export async function openTransaction(client: Client, transactionalId: string, t
   return { producerId, producerEpoch };
 }
 
-/** One record, an hour old, in partition 0. */
+/** Writes one record with an hour-old timestamp to partition 0. */
 export async function writeInTransaction(
   client: Client,
   transactionalId: string,

@@ -7,10 +7,9 @@ import type { SeededRandom } from '../samples/seeded-random.ts';
 import { newProducerId } from './calls.ts';
 import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from './messages.ts';
 
-/** The partitions of the topic. */
 export const partitions = [0, 1, 2];
 
-/** An idempotent producer with five requests in flight, and a consumer with a fetch session, on one topic. Any error fails. */
+/** An idempotent producer with five requests in flight, and a consumer with a fetch session. Any error is fatal. */
 export class OrderedLoad {
   isStopping = false;
   produced = 0;

@@ -1,4 +1,4 @@
-/** A producer of single records to one partition of a cluster whose brokers come and go, under acks=all. */
+/** Produces single records with acks=all to one partition, while brokers stop and start. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -14,7 +14,7 @@ export interface PartitionView {
   readonly isr: readonly number[];
 }
 
-/** All partitions of a topic, according to the first broker that responds; none where none does. */
+/** Returns a topic's partitions according to the first broker that responds, or an empty list if none does. */
 export async function viewTopic(nodes: readonly ClusterNode[], topic: string): Promise<readonly PartitionView[]> {
   for (const { place, isRunning } of nodes) {
     if (!isRunning) continue;
@@ -41,19 +41,19 @@ export class PersistentProducer {
     this.#partition = partition;
   }
 
-  /** Sends one value to whoever leads until it is acknowledged: what is sent again may be there twice. */
+  /** Sends one value to the current leader until it is acknowledged. Retries can create duplicates. */
   async send(): Promise<void> {
     const value = this.#next();
     await until(async () => (await this.trySend(value)) === errorCode.NONE, `${value} is acknowledged`);
     this.acknowledged.push(value);
   }
 
-  /** One value after the other, until `stop`. */
+  /** Sends values one at a time until `stop`. */
   start(): void {
     this.#running = this.#run();
   }
 
-  /** What is not acknowledged by now never will be. */
+  /** Stops without retrying any unacknowledged value. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#running;

@@ -1,4 +1,4 @@
-/** What tests ask of a metadata quorum. */
+/** Metadata quorum requests for tests. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import type { DescribeQuorumResponse } from '#engine/protocol/generated/describe-quorum-response.js';
@@ -13,7 +13,7 @@ export interface QuorumView {
   readonly observers: readonly number[];
 }
 
-/** The quorum as its leader describes it; null where the node at `port` does not lead, and is no broker that asks it. */
+/** Describes the quorum. Returns null if the node at `port` is neither the leader nor a broker that forwards to it. */
 export async function describeQuorum(port: number): Promise<QuorumView | null> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
   const response = await callOnce<DescribeQuorumResponse>(port, apiKey.DescribeQuorum, 1, { topics });
@@ -28,11 +28,11 @@ export async function describeQuorum(port: number): Promise<QuorumView | null> {
   };
 }
 
-/** The leader's own description, asked of whichever controller it is. */
+/** Polls the controllers until the leader describes the quorum. */
 export function leaderOf(places: readonly { readonly controllerPort: number }[]): Promise<QuorumView> {
   return eventually(async () => {
     for (const { controllerPort } of places) {
-      // One that is down does not lead.
+      // A controller that is down cannot be the leader.
       const view = await describeQuorum(controllerPort).catch(() => null);
       if (view !== null) return view;
     }
@@ -40,14 +40,14 @@ export function leaderOf(places: readonly { readonly controllerPort: number }[])
   }, 'a leader');
 }
 
-/** The id of the active controller, as a broker has it told. */
+/** Returns the active controller's ID by asking a broker. */
 export async function leaderOfQuorum(port: number): Promise<number> {
   return (await eventually(() => describeQuorum(port), 'a leader')).leaderId;
 }
 
 /**
- * Until each of these brokers has read what the controller had decided when this was called: who is told that something
- * is done, and asks another broker about it, may be too early. Returns the offset up to which that was.
+ * Waits until these brokers have caught up with the metadata log's current high watermark, and returns that offset.
+ * Without this, a change acknowledged by one broker may not be visible on another yet.
  */
 export async function informed(ports: readonly number[]): Promise<number> {
   const { highWatermark } = await eventually(() => describeQuorum(ports[0]), 'a controller');

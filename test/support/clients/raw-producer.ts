@@ -57,7 +57,7 @@ export class RawProducer {
     }
   }
 
-  /** As a broker does for a client that writes. */
+  /** Adds or verifies partitions, as a broker does on behalf of a producer. */
   async addAsBroker(identity: Identity, partitions: readonly number[], verifyOnly: boolean, newestVersion = 5) {
     for (;;) {
       const topics = [{ name: this.topic, partitions: [...partitions] }];
@@ -68,7 +68,7 @@ export class RawProducer {
     }
   }
 
-  /** One record. */
+  /** Writes one record. */
   async write({ producerId, producerEpoch }: Identity, partition: number, baseSequence: number, newestVersion = 12) {
     const records = new BatchBuilder({ producerId, producerEpoch, baseSequence, isTransactional: true })
       .append(Date.now(), null, value)

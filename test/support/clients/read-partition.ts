@@ -1,4 +1,4 @@
-/** Reads all of a partition over the wire, without groups and without a client library. */
+/** Reads a whole partition over the wire, without groups or a client library. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import {
@@ -30,7 +30,7 @@ export interface KeyedRecord {
 const fetchVersion = 12;
 const maxInflatedBytes = 64 << 20;
 
-/** All records of a partition from `offset` (else from its start) to the high watermark; every batch's checksum is checked. */
+/** Reads a partition from `offset` (0 by default) to the high watermark, and verifies every batch's checksum. */
 export async function fetchAll(port: number, topic: string, partition: number, offset = 0): Promise<ReadRecord[]> {
   const client = await TestConnection.connect(port);
   try {
@@ -50,7 +50,7 @@ export async function readPartition(
   return records.map((record) => ({ offset: record.offset, value: record.value ?? '' }));
 }
 
-/** The same with keys, and with what is null told from what is empty. Offsets may have gaps; control records are left out. */
+/** Like `fetchAll`, but includes keys and distinguishes null from empty. Allows gaps, and skips control records. */
 export async function readKeyed(
   client: TestConnection,
   topic: string,

@@ -1,4 +1,4 @@
-/** A listener on 127.0.0.1 that responds to requests as a test says: for what a client does when brokers misbehave. */
+/** A fake broker on 127.0.0.1 with scripted responses, for testing how clients handle misbehaving brokers. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
@@ -15,7 +15,7 @@ export interface ScriptedRequest {
   readonly socket: Socket;
 }
 
-/** The response to a request; null: the script has dealt with it, or there is none. */
+/** Returns the response, or null if there is none or the script has handled the request itself. */
 export type Script = (request: ScriptedRequest) => object | null | Promise<object | null>;
 
 export class ScriptedBroker implements AsyncDisposable {
@@ -29,7 +29,7 @@ export class ScriptedBroker implements AsyncDisposable {
     this.port = (server.address() as AddressInfo).port;
   }
 
-  /** ApiVersions gets a response for every API, unless the script has a response of its own. */
+  /** ApiVersions advertises every API, unless the script provides its own response. */
   static async listen(script: Script): Promise<ScriptedBroker> {
     const server = createServer();
     server.listen(0, '127.0.0.1');

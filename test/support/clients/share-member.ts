@@ -30,7 +30,7 @@ export class ShareMember {
     this.partitions = partitions;
   }
 
-  /** `fields` win over the usual ones. */
+  /** `fields` overrides the defaults. */
   fetch(fields: object = {}, batches: Batches = {}): Promise<ShareFetchResponse> {
     const named = this.epoch === 0 ? Object.fromEntries(this.partitions.map((index) => [index, []])) : {};
     return this.send(apiKey.ShareFetch, { ...usualFetch, ...fields }, { ...named, ...batches });
@@ -40,13 +40,13 @@ export class ShareMember {
     return this.send(apiKey.ShareAcknowledge, fields, batches);
   }
 
-  /** The records that a fetch locks in partition 0, as `rangesOf` names them. */
+  /** Fetches, and returns the records acquired in partition 0 in the format of `rangesOf`. */
   async take(fields: object = {}, ...batches: readonly Batch[]): Promise<string> {
     const { responses } = await this.fetch(fields, batches.length === 0 ? {} : { 0: batches });
     return rangesOf(responses[0]?.partitions.find(({ partitionIndex }) => partitionIndex === 0));
   }
 
-  /** The name of the error code for acknowledgements in partition 0. */
+  /** Acknowledges records in partition 0, and returns the name of the error code. */
   async settle(...batches: readonly Batch[]): Promise<string | null> {
     const isRenewAck = batches.some((batch) => batch.includes(4, 2));
     const { errorCode, responses } = await this.acknowledge({ 0: batches }, { isRenewAck });
@@ -72,7 +72,7 @@ export class ShareMember {
   }
 }
 
-/** Such as `0-9x1 12-12x3`: offsets and their delivery counts; or the name of the partition's error. */
+/** Formats offset ranges and delivery counts as in `0-9x1 12-12x3`, or returns the name of the partition's error. */
 export function rangesOf(data: PartitionData | undefined): string {
   if (data === undefined) return '';
   if (data.errorCode !== 0) return String(errorName(data.errorCode));

@@ -1,4 +1,4 @@
-/** Consumers that ask for more than sockets take, and read it later: what they are sent lies in files meanwhile. */
+/** Consumers that fetch more than the socket buffers hold and read it later, so the unsent data stays in the files. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
@@ -9,15 +9,12 @@ import { fetch, produce } from './calls.ts';
 import { batchOf, recordsIn, versions } from './messages.ts';
 import { TestConnection } from './test-connection.ts';
 
-/** Only what the connection's own shard has is sent from files. */
+/** sendfile is only used for partitions on the connection's own shard. */
 export const oneShard = { 'num.io.threads': '1' };
 export const river = 'river';
-/**
- * So few that a response has room for all that is asked for, should the directory be slow and records be read into
- * memory.
- */
+/** Few enough that everything fits in one response, even if a slow directory forces the records into memory. */
 export const riverPartitions = 6;
-/** Room for eight records: nine that are produced fill one and begin the next. */
+/** A segment holds eight records, so the ninth rolls a new one. */
 export const riverSegments = { 'segment.bytes': '4100000', 'file.delete.delay.ms': '0' };
 const recordBytes = 500_000;
 const perSegment = 8;
@@ -30,7 +27,7 @@ function valueAt(partition: number, n: number): Buffer {
   return Buffer.alloc(recordBytes, `${partition}/${n} `);
 }
 
-/** A log directory uses no sendfile before it has responded fast for a while. */
+/** A log directory only uses sendfile after it has been fast for a while. */
 async function warmUp(producer: TestConnection): Promise<void> {
   const topic = { name: 'warm-up', numPartitions: -1, replicationFactor: -1, configs: [] };
   const assignments = [{ partitionIndex: 0, brokerIds: [1] }];
@@ -41,7 +38,7 @@ async function warmUp(producer: TestConnection): Promise<void> {
   }
 }
 
-/** Nine records for each partition, all of one key. `afterFirst` happens when each partition has one. */
+/** Produces nine records with the same key to each partition. `afterFirst` runs once each partition has one. */
 export async function fillRiver(
   t: TestLife,
   port: number,
@@ -64,11 +61,11 @@ export async function fillRiver(
 }
 
 export interface SlowReader {
-  /** Takes what was asked for, and returns it. */
+  /** Reads the rest of the response and returns it. */
   read(): Promise<FetchResponse>;
 }
 
-/** Asks for the first segments of all partitions, and takes no more yet than the beginning: it says how much there is. */
+/** Fetches the first segment of every partition, but reads only the start of the response, which fixes its size. */
 export async function readSlowly(t: TestLife, port: number): Promise<SlowReader> {
   const reader = await TestConnection.connect(port);
   t.after(() => reader.close());
@@ -76,7 +73,7 @@ export async function readSlowly(t: TestLife, port: number): Promise<SlowReader>
   reader.socket.once('data', () => reader.socket.pause());
   const offsets = new Map(Array.from({ length: riverPartitions }, (_, partition) => [partition, 0]));
   const response = fetch(reader, river, offsets, { partitionMaxBytes: 4 << 20 });
-  // Whoever waits for it hears of it.
+  // The caller of `read` receives any error.
   response.catch(() => {});
   await begun;
   return {
@@ -87,7 +84,7 @@ export async function readSlowly(t: TestLife, port: number): Promise<SlowReader>
   };
 }
 
-/** Whether these are the records of the first segments, all of them and unharmed. */
+/** Asserts that the response contains all records of the first segments, intact. */
 export function assertFirstSegments({ responses }: FetchResponse): void {
   assert.equal(responses[0]!.partitions.length, riverPartitions);
   for (const { partitionIndex, records } of responses[0]!.partitions) {
@@ -99,7 +96,7 @@ export function assertFirstSegments({ responses }: FetchResponse): void {
   }
 }
 
-/** Segments that the process has open although they have no name any more. */
+/** Counts the deleted segments that the process still has open. */
 export function namelessSegments(pid: number): number {
   const links = readdirSync(`/proc/${pid}/fd`).map((fd) => {
     try {

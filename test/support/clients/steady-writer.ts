@@ -31,7 +31,7 @@ export class SteadyWriter {
     }
   }
 
-  /** Until each of so many further records was acknowledged. */
+  /** Waits until `count` more records have been acknowledged. */
   async goesOn(count: number): Promise<void> {
     const wanted = this.acknowledged.length + count;
     await until(() => this.acknowledged.length >= wanted, 'records are acknowledged');

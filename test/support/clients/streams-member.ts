@@ -4,7 +4,7 @@ import type { Client } from '../../../client/client.ts';
 import { until } from '../nodes/until.ts';
 import { reading, StreamsThread } from './streams-threads.ts';
 
-/** Makes a streams group whose only member reads a topic. The member stays until its session ends. */
+/** Creates a streams group whose only member reads a topic. The member stays until its session expires. */
 export async function joinAsStreams(client: Client, group: string, topic: string): Promise<void> {
   const topology = { epoch: 0, subtopologies: [reading('0', [topic])] };
   const thread = new StreamsThread({ groupId: group, memberId: 'a-member' }, { topology, processId: 'a-process' });

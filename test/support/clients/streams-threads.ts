@@ -17,12 +17,12 @@ export function reading(subtopologyId: string, sourceTopics: string[], changelog
 
 export class StreamsThread {
   readonly identity: Beat & { readonly memberId: string };
-  /** What it says only when it joins. */
+  /** The fields that are only sent when joining. */
   readonly settings: Beat & { readonly topology: Init<Topology> };
   epoch = 0;
-  /** What it was last told to have. */
+  /** The latest assignment from the coordinator. */
   told: Tasks = noTasks;
-  /** What it has. */
+  /** The tasks that the thread currently owns. */
   tasks: Tasks = noTasks;
   endpointEpoch = -1;
 
@@ -31,7 +31,7 @@ export class StreamsThread {
     this.settings = settings;
   }
 
-  /** Gives tasks up and takes others, as it was told. */
+  /** Applies the latest assignment. */
   follow(): void {
     this.tasks = this.told;
   }
@@ -42,14 +42,14 @@ export class StreamsThread {
     return { ...this.identity, ...epochs, ...joining, ...listsOf(this.tasks) };
   }
 
-  /** Takes a response without an error. */
+  /** Processes a successful response. */
   hear({ memberEpoch = 0, endpointInformationEpoch = 0, ...response }: Init<StreamsGroupHeartbeatResponse>): void {
     this.epoch = memberEpoch;
     this.endpointEpoch = endpointInformationEpoch;
     if (response.activeTasks) this.told = new Map(eachTask(response as Parameters<typeof eachTask>[0]));
   }
 
-  /** It was fenced, and joins again without tasks. */
+  /** Resets a fenced thread, so that it rejoins without tasks. */
   loseAll(): void {
     this.epoch = 0;
     this.told = noTasks;

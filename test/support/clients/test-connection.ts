@@ -1,4 +1,4 @@
-/** What tests need beside the client: messages of every version, raw bytes, and the socket itself. */
+/** Low-level access for tests: messages of any version, raw bytes, and the socket itself. */
 import { connect, type Socket } from 'node:net';
 import { requestHead } from '#engine/protocol/request-head.ts';
 import type { ApiKey } from '../../../client/api.ts';
@@ -10,7 +10,7 @@ import { waitTimeoutMs } from '../nodes/until.ts';
 const clientId = 'test-wire';
 const options = { ...defaultSettings, clientId, requestTimeoutMs: waitTimeoutMs, maxResponseBytes: 0x7fff_ffff };
 
-/** One connection of the client. It asks for no versions: tests count and order what brokers are sent. */
+/** A client connection that skips ApiVersions, so that tests control exactly which requests a broker receives. */
 export class TestConnection {
   readonly socket: Socket;
   readonly #connection: ClientConnection;
@@ -36,7 +36,7 @@ export class TestConnection {
     return this.#connection.isClosed;
   }
 
-  /** By either side. */
+  /** Resolves when either side closes the connection. */
   get closed(): Promise<void> {
     return this.#connection.closed;
   }
@@ -45,7 +45,7 @@ export class TestConnection {
     void this.#connection.close();
   }
 
-  /** Sends what the API's codec takes, whether it makes sense or not. Rejects with NoResponse. */
+  /** Sends any message that the codec can encode, valid or not. Rejects with NoResponse. */
   call<Res = object>(key: number, version: number, message: object): Promise<Res> {
     return this.#connection.call(key as ApiKey, version, message) as Promise<Res>;
   }
@@ -77,7 +77,7 @@ export async function callOnce<Response>(
   }
 }
 
-/** A whole request, its size in front. */
+/** Builds a request frame with its size prefix. */
 export function requestFrame(apiKey: number, version: number, correlationId: number, body: Uint8Array): Buffer {
   return Buffer.concat([requestHead({ apiKey, version, correlationId, clientId }, body.length), body]);
 }

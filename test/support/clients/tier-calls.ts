@@ -9,7 +9,7 @@ import { fetch } from './calls.ts';
 import type { FetchOptions } from './messages.ts';
 import type { TestConnection } from './test-connection.ts';
 
-/** The keys of a broker that tiers segments, and frees its disk, without delay. */
+/** Broker properties for uploading segments and deleting their local copies without delay. */
 export const eagerTier = {
   'remote.log.storage.system.enable': 'true',
   'remote.log.manager.task.interval.ms': '200',
@@ -20,7 +20,7 @@ export const eagerTier = {
   'rlmm.config.remote.log.metadata.topic.min.isr': '1',
 };
 
-/** ListOffsets in the version that knows all places in a tiered log. */
+/** Sends ListOffsets in a version that supports all the special offsets of a tiered log. */
 export async function lookUp(wire: TestConnection, topic: string, partitionIndex: number, at: number) {
   const topics = [{ name: topic, partitions: [{ partitionIndex, currentLeaderEpoch: -1, timestamp: BigInt(at) }] }];
   const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 100_000 };

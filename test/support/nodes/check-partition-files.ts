@@ -1,6 +1,6 @@
 /**
- * Checks the files of one partition against each other: batches whole and dense, every index and snapshot what the
- * batches make of it. Of the engine it uses the layout of a batch's header, and nothing that reads or recovers logs.
+ * Cross-checks a partition's files: batches must be intact and contiguous, and every index and snapshot must match
+ * them. It uses the engine's batch header layout, but none of its code for reading or recovering logs.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -20,11 +20,11 @@ import { type Aborted, type ModelProducer, ProducerModel } from '../worlds/produ
 export type PartitionFiles = ReadonlyMap<string, Uint8Array>;
 
 export interface FileCheck {
-  /** The log was closed well: all that is in memory while it is open must be in its files. */
+  /** Whether the log was closed cleanly, in which case all its in-memory state must be on disk. */
   readonly isClosed: boolean;
-  /** `index.interval.bytes`; null where the entries' distance is another's choice. */
+  /** `index.interval.bytes`, or null to skip checking the spacing of index entries. */
   readonly indexIntervalBytes: number | null;
-  /** What lies below is deleted, and may be forgotten; 0 unless given. */
+  /** State below this offset is deleted and may be missing. Defaults to 0. */
   readonly logStartOffset?: number;
 }
 
@@ -198,7 +198,7 @@ function checkSnapshots(
     const wanted = expected.get(offset);
     if (wanted === undefined) continue;
     const found = ProducerModel.read(files.get(name)!, name);
-    // Producers of what was deleted before the log's start may be known still, or not.
+    // Producers whose records are all below the log start offset may or may not be retained.
     const kept = (all: ReadonlyMap<bigint, ModelProducer>) =>
       new Map([...all].filter(([, { lastOffset }]) => startOffset === 0 || lastOffset >= startOffset));
     assert.deepEqual(kept(found), kept(wanted), name);
@@ -229,7 +229,7 @@ function checkEpochs(files: PartitionFiles, segments: readonly Segment[], isClos
   }
 }
 
-/** Nothing half made, and no index without its log. */
+/** Checks that there are no temporary files, and no index without its log. */
 function checkNames(files: PartitionFiles, bases: readonly number[]): void {
   for (const name of files.keys()) {
     assert.ok(!/\.(tmp|cleaned|swap)$/.test(name), `${name} is left over`);

@@ -1,4 +1,4 @@
-/** Nodes of one cluster, each a process of its own: ours, Apache Kafka's, or some of both. */
+/** A test cluster with one process per node. It can run Millrace, Apache Kafka, or a mix of both. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatNode } from '../../../cli/millrace/cluster/prepare.ts';
@@ -18,7 +18,7 @@ interface TestLife {
   after(run: () => Promise<void>): void;
 }
 
-/** Where a node is, whoever runs it. */
+/** A node's ID and ports. */
 export interface Place {
   readonly id: number;
   readonly port: number;
@@ -26,22 +26,22 @@ export interface Place {
 }
 
 export interface NodeOptions {
-  /** Whose program it is; ours otherwise. */
+  /** The implementation to run. Defaults to Millrace. */
   readonly of?: 'millrace' | 'apache' | undefined;
-  /** Both otherwise. */
+  /** Defaults to both roles. */
   readonly roles?: 'broker' | 'controller' | 'broker,controller';
-  /** The voters are in the log, and not configured. */
+  /** Whether the voter set is stored in the log rather than configured. */
   readonly hasVotersInLog?: boolean;
   readonly properties?: Properties;
-  /** Of Apache Kafka; the newest one otherwise. */
+  /** The Apache Kafka release. Defaults to the newest. */
   readonly release?: KafkaRelease;
-  /** Of ours: run in place of `bin/millrace.js`. */
+  /** Millrace only: a program to run instead of `bin/millrace.js`. */
   readonly program?: string;
-  /** Of ours: a command that becomes the node. */
+  /** Millrace only: a wrapper command that execs the node. */
   readonly behind?: readonly string[];
 }
 
-/** @param firstId ids follow one another. */
+/** @param firstId the first of the consecutive node IDs. */
 export async function freePlaces(count: number, firstId = 1): Promise<Place[]> {
   const ports = await freePorts(2 * count);
   return Array.from({ length: count }, (_, at) => ({
@@ -73,7 +73,7 @@ function plainProperties(
     'log.dirs': directory,
     // Every cluster has nodes with one shard and with two.
     'num.io.threads': id % 2 === 0 ? '2' : '1',
-    // Others may take long to start, where all do at once.
+    // Other nodes can be slow to start when they all start at once.
     'initial.broker.registration.timeout.ms': '600000',
     'offsets.topic.replication.factor': '1',
     ...(of === 'apache'
@@ -92,7 +92,7 @@ export class ClusterNode {
   readonly place: Place;
   readonly home = makeTempDir('millrace-member-');
   readonly properties: Properties;
-  /** Holds the properties, for commands that act for the node. */
+  /** The properties file, for commands that operate on the node. */
   readonly file = join(this.home, 'node.properties');
   private readonly options: NodeOptions;
   private ours: Millrace | undefined;
@@ -112,7 +112,7 @@ export class ClusterNode {
     return this.properties['log.dirs'].split(',')[0];
   }
 
-  /** As the node was formatted. */
+  /** The directory ID assigned at format time. */
   get directoryId(): string {
     return /directory\.id=(.*)/.exec(readFileSync(join(this.directory, 'meta.properties'), 'utf8'))![1];
   }
@@ -121,7 +121,7 @@ export class ClusterNode {
     return this.theirs !== undefined || this.ours?.isRunning === true;
   }
 
-  /** A node of ours that was started. */
+  /** The Millrace process. Throws if the node is not Millrace or was never started. */
   get running(): Millrace {
     if (this.ours === undefined) throw new Error(`node ${this.place.id} is none of ours, or was not started`);
     return this.ours;
@@ -131,31 +131,31 @@ export class ClusterNode {
     return (this.theirs ?? this.running).pid;
   }
 
-  /** As our `kafka-storage.sh format` does, whose flags it takes. */
+  /** Formats the node like our `kafka-storage.sh format`, and takes the same flags. */
   async format(flags: readonly string[] = []): Promise<void> {
     await formatNode(this.file, clusterId, flags);
   }
 
-  /** What the node had is gone, and its log directory formatted again; it must have ended. */
+  /** Wipes and reformats the log directory. The node must be stopped. */
   async replaceDisk(flags: readonly string[] = []): Promise<void> {
     rmSync(this.directory, { recursive: true });
     mkdirSync(this.directory);
     await this.format(flags);
   }
 
-  /** Starts a process of ours; `serving()` tells when it serves. */
+  /** Spawns a Millrace process. Use `serving()` to wait until it is ready. */
   begin(): Millrace {
     const { port, controllerPort } = this.place;
     const { program, behind = [] } = this.options;
     const { properties } = this;
-    // A single node's own address is no substitute for the voters.
+    // Omit the single-node default, which would list only this node as a bootstrap server.
     const without = 'controller.quorum.bootstrap.servers' in properties ? [] : ['controller.quorum.bootstrap.servers'];
     const options = { properties, without, behind, ...(program === undefined ? {} : { program }) };
     this.ours = new Millrace(options, [port, controllerPort], this.home);
     return this.ours;
   }
 
-  /** Starts the node, or starts it again, and waits until it serves. Its own program formats what is not formatted. */
+  /** Starts or restarts the node, and waits until it is ready. If needed, its own implementation formats it first. */
   async start(): Promise<void> {
     const isFormatted = existsSync(join(this.directory, 'meta.properties'));
     if (this.options.of === 'apache') {
@@ -184,13 +184,13 @@ export class ClusterNode {
     });
   }
 
-  /** SIGKILL, whosever it is. */
+  /** Sends SIGKILL to either implementation. */
   async kill(): Promise<void> {
     await (this.theirs ?? this.running).kill();
     this.theirs = undefined;
   }
 
-  /** As an operator would. */
+  /** Shuts the node down cleanly. */
   async stop(): Promise<void> {
     await (this.theirs ?? this.running).stop();
     this.theirs = undefined;
@@ -203,9 +203,10 @@ export class ClusterNode {
 }
 
 /**
- * Starts them, and waits until they serve; they end with the test.
+ * Starts the nodes and waits until they are ready. They are stopped when the test ends.
  *
- * @param formatFlags for our `kafka-storage.sh format`, which formats all then; each program formats its own otherwise
+ * @param formatFlags if given, our `kafka-storage.sh format` formats all nodes with these flags. Otherwise, each
+ * implementation formats its own nodes.
  */
 export async function startAll(
   t: TestLife,
@@ -219,7 +220,7 @@ export async function startAll(
   await Promise.all(nodes.map((node) => node.start()));
 }
 
-/** Nodes of ours that are broker and controller, started and serving. */
+/** Starts Millrace nodes with both roles, and waits until they are ready. */
 export async function startQuorum(t: TestLife, count: number, properties: Properties = {}): Promise<ClusterNode[]> {
   const places = await freePlaces(count);
   const nodes = places.map((place) => new ClusterNode(place, places, { properties }));
@@ -228,8 +229,8 @@ export async function startQuorum(t: TestLife, count: number, properties: Proper
 }
 
 /**
- * Until a controller has reached a broker, which it has `times` times if the broker registered as often: from then on it
- * sees at once that the broker's process is gone.
+ * Waits until a controller has connected to a broker `times` times, once per registration. From then on, it notices
+ * immediately when the broker's process dies.
  */
 export function reached(controller: ClusterNode, { place }: ClusterNode, times = 1): Promise<true> {
   const isAbout = (line: string) => line.includes('a broker is reachable:') && line.includes(`"brokerId":${place.id},`);
@@ -244,14 +245,14 @@ export interface Member extends NodeOptions {
 }
 
 const votersFlag = '--initial-controllers';
-/** Small in all things. */
+/** Minimal group coordinator settings. */
 const smallGroups = {
   'offsets.topic.num.partitions': '3',
   'offsets.topic.replication.factor': '3',
   'group.initial.rebalance.delay.ms': '0',
 };
 
-/** Nodes with the ids that a test gives them. */
+/** A cluster whose node IDs are chosen by the test. */
 export class TestCluster {
   readonly nodes: readonly ClusterNode[];
 
@@ -260,10 +261,10 @@ export class TestCluster {
   }
 
   /**
-   * Formats the directories, and starts all at once. They end with the test.
+   * Formats the directories and starts all nodes at once. They are stopped when the test ends.
    *
-   * @param formatFlags of `kafka-storage.sh format`; after `--initial-controllers` come the voters, which then are in
-   * the log, and are not configured.
+   * @param formatFlags flags for `kafka-storage.sh format`. The voters are added after `--initial-controllers`, and are
+   * then stored in the log rather than configured.
    */
   static async start(
     members: readonly Member[],
@@ -303,7 +304,7 @@ export class TestCluster {
     return brokers.map(({ place }) => `127.0.0.1:${place.port}`).join(',');
   }
 
-  /** Waits until every running broker has what the controller has decided, up to the offset that is returned. */
+  /** Waits until every running broker has caught up with the controller, and returns that metadata offset. */
   informed(): Promise<number> {
     const running = this.brokers().filter(({ isRunning }) => isRunning);
     return informed(running.map(({ place }) => place.port));

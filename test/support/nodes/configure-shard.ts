@@ -1,7 +1,7 @@
 import type { ConfigPair, ShardDelta } from '../../../engine/metadata/delta.ts';
 import type { Shard } from '../../../engine/shard/shard.ts';
 
-/** A change that changes nothing, but for what is given. */
+/** Returns an empty delta with the given overrides. */
 export function shardDelta(more: Partial<ShardDelta>): ShardDelta {
   return {
     imageOffset: 1,
@@ -24,7 +24,7 @@ export function shardDelta(more: Partial<ShardDelta>): ShardDelta {
   };
 }
 
-/** Tells a shard what is set for all brokers while they run. */
+/** Applies cluster-wide dynamic broker configs to a shard. */
 export function configureShard(shard: Shard, cluster: readonly ConfigPair[]): void {
   shard.apply(shardDelta({ brokerConfigs: { cluster, broker: [] } }));
 }

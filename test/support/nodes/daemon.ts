@@ -1,9 +1,9 @@
-/** Nodes that a script started in the background, as their pid files tell of them. */
+/** Finds nodes that a script started in the background, through their PID files. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 
-/** Of a node whose LOG_DIR is `logs` in `home`; null where it left none. */
+/** Returns the PID of a node whose LOG_DIR is `logs` in `home`, or null if there is no PID file. */
 export function pidOf(home: string, nodeId: number): number | null {
   const file = join(home, 'logs', `kafkaServer-${nodeId}.pid`);
   return existsSync(file) ? Number(readFileSync(file, 'utf8')) : null;
@@ -18,7 +18,7 @@ export function isRunning(pid: number): boolean {
   }
 }
 
-/** Should it be left when the test is over. */
+/** Kills the node if it is still running when the test ends. */
 export function killDaemonAfter(t: TestContext, home: string, nodeId: number): void {
   t.after(() => {
     const pid = pidOf(home, nodeId);

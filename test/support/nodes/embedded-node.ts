@@ -1,4 +1,4 @@
-/** A node of ours inside the test's own process, so that its shards can be made to fail and asked what they hold. */
+/** A Millrace node inside the test's process, so that tests can inject shard failures and inspect shard state. */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BroadcastChannel } from 'node:worker_threads';
@@ -17,7 +17,7 @@ import { freePorts } from './free-port.ts';
 import { makeTempDir, removeTempDir } from './temp-dir.ts';
 import { waitTimeoutMs } from './until.ts';
 
-/** A file system in memory, where there is one: thousands of logs are made and flushed. */
+/** Use an in-memory file system if available, because tests create and flush thousands of logs. */
 const sharedMemory = '/dev/shm';
 
 export interface EmbeddedOptions extends Pick<NodeOptions, 'shardDeathsAllowed' | 'shardHeapMb'> {
@@ -32,7 +32,7 @@ export class EmbeddedNode {
   readonly brokersPort: number;
   readonly node: Node;
   readonly logger: MemoryLogger;
-  /** Why the node gave up, if it did. */
+  /** The node's fatal errors, if any. */
   readonly fatal: string[];
   readonly directory: string;
   readonly #faults = new BroadcastChannel(faultChannel);
@@ -61,7 +61,7 @@ export class EmbeddedNode {
         'num.io.threads': '2',
         'millrace.shards.max': '8',
         'millrace.shards.min': '8',
-        // The coordinator shares its thread with the test, which may keep it from its heartbeats.
+        // The coordinator shares its thread with the test, which can delay its heartbeats.
         'broker.session.timeout.ms': '60000',
         'offsets.topic.replication.factor': '1',
         'millrace.http.listeners': '',
@@ -105,7 +105,7 @@ export class EmbeddedNode {
     return this.#stopped;
   }
 
-  /** Once every shard is there to hear it: one that was just started again may not be yet. */
+  /** Injects a fault once every shard is listening, because a shard may still be restarting. */
   async inflict(fault: Fault): Promise<void> {
     await this.stats();
     this.#faults.postMessage(fault);
@@ -116,12 +116,12 @@ export class EmbeddedNode {
     this.#faults.postMessage({ shard, command });
   }
 
-  /** Deaths of shards that the node has dealt with. */
+  /** The number of shard deaths that the node has handled. */
   deaths(): number {
     return this.logger.lines.filter(({ message }) => message === 'a shard died').length;
   }
 
-  /** Asks again where a shard died before it could respond. */
+  /** Retries if a shard dies before it can respond. */
   async stats(): Promise<ShardStats[]> {
     for (;;) {
       const stats = await Promise.race([this.node.stats(), sleep(1000, undefined)]);
@@ -129,7 +129,7 @@ export class EmbeddedNode {
     }
   }
 
-  /** What the shards hold once nothing moves any more: two looks in a row that are the same. */
+  /** Returns the shards' statistics once two consecutive samples are equal. */
   async quietStats(withinMs = waitTimeoutMs): Promise<ShardStats[]> {
     const deadline = performance.now() + withinMs;
     let last = '';
@@ -152,7 +152,7 @@ function brokerListener(listeners: string, port: number): Readonly<Record<string
   };
 }
 
-/** What must be the same before and after, whatever went on in between. */
+/** The resource counts that must return to their initial values after any workload. */
 export function resourcesInUse(stats: readonly ShardStats[]): object[] {
   return stats.map(
     ({ shard, arena, links, connections, requestsInFlight, fetchCalls, fetchGuests, waiting, heapBytes }) => ({

@@ -1,10 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { DiskErrorCode } from '../../../engine/base/disk.ts';
 
-/**
- * `write`, `sync`: these fail with EIO or what else is said; `stalls`: the directory completes nothing for 500 ms of
- * every 2 s.
- */
+/** `write` and `sync` fail those operations, by default with EIO. `stalls` blocks all I/O for 500 ms of every 2 s. */
 export type Fault = 'write' | 'sync' | 'stalls';
 
 /** The file whose existence makes a directory of a faulty node (faulty-disk-node.ts) misbehave. */
@@ -17,7 +14,7 @@ export function setFault(directory: string, fault: Fault, isOn: boolean, code: D
   else rmSync(faultFile(directory, fault), { force: true });
 }
 
-/** With what an operation is to fail now; null: with nothing. */
+/** Returns the error code that the operation should currently fail with, or null. */
 export function faultNow(directory: string, fault: Fault): DiskErrorCode | null {
   const file = faultFile(directory, fault);
   return existsSync(file) ? (readFileSync(file, 'utf8') as DiskErrorCode) : null;

@@ -1,4 +1,4 @@
-/** A node as bin/main.ts runs it, whose shards' disks fail and stall when told to (see faulty-disk-shard.ts). */
+/** Runs a node like bin/main.ts, but with disks that fail and stall on demand (see faulty-disk-shard.ts). */
 import { main } from '../../../engine/coordinator/main.ts';
 import { readSettings, sizeThreadPool } from '../../../engine/coordinator/settings.ts';
 import { StopSignals } from '../../../engine/coordinator/stop-signals.ts';

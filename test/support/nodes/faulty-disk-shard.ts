@@ -1,4 +1,4 @@
-/** The resident task of a shard whose disks fail and stall for as long as a file beside the log directory says so. */
+/** The resident task of a shard whose disks fail or stall while a marker file exists next to the log directory. */
 import { spawnSync } from 'node:child_process';
 import fs, { constants, existsSync } from 'node:fs';
 import { type Disk, DiskError, type DiskFile, type Done, type FileRegion } from '../../../engine/base/disk.ts';
@@ -10,7 +10,7 @@ import { StallingDisk } from '../worlds/stalling-disk.ts';
 import { faultFile, faultNow } from './fault-files.ts';
 
 const stalls = { everyMs: 1500, stallMs: 500 };
-/** What a directory that stalls holds of libuv's pool, as RealDisk would. */
+/** The number of libuv pool threads that a stalled directory blocks, as with RealDisk. */
 const blockedThreads = 2;
 
 export default function runFaultyShard(task: ShardTask): Promise<void> {
@@ -56,7 +56,7 @@ class FaultyDisk extends StallingDisk {
     if (this.stalledOperations > before) this.#block();
   }
 
-  /** Opening a pipe that nobody writes holds a thread of the pool until somebody does. */
+  /** Opening a FIFO blocks a pool thread until a writer opens it. */
   #block(): void {
     for (let n = 0; n < blockedThreads; n++) {
       fs.open(this.#fifo, 'r', (error, fd) => {

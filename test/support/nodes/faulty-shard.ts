@@ -1,21 +1,21 @@
-/** The resident task of a shard, with the means to make it fail: what the tests' node is given in place of workers/shard.ts. */
+/** The resident task of a shard with fault injection. Test nodes use it instead of workers/shard.ts. */
 import { BroadcastChannel, type MessagePort } from 'node:worker_threads';
 import { ProduceRouter } from '#engine/shard/produce/produce-router.ts';
 import type { ShardCommand, ShardTask } from '#engine/shard/shard-task.ts';
 import { Pulse } from '#engine/threads/pulse.ts';
 import runShard from '#workers/shard.ts';
 
-/** What is to become of a shard. */
+/** A fault to inject into a shard. */
 export interface Fault {
   readonly shard: number;
   readonly kind: 'throw' | 'heap' | 'block' | 'throwInRequest' | 'load';
-  /** Of a block. */
+  /** The duration of a `block` fault. */
   readonly forMs?: number;
   /** What the shard reports as its load from now on. */
   readonly load?: number;
 }
 
-/** A command that the shard is to take as the coordinator's. */
+/** A command that the shard treats as coming from the coordinator. */
 export interface InjectedCommand {
   readonly shard: number;
   readonly command: ShardCommand;
@@ -59,7 +59,7 @@ function inflict({ kind, forMs = 0, load = 0 }: Fault): void {
   }
 }
 
-/** In small steps: V8 gives a thread the chance to end, and not the process, only where an allocation is not a leap. */
+/** Allocates in small steps, because after one large allocation V8 would abort the process instead of the thread. */
 function overflow(): void {
   let kept: unknown;
   for (let number = 0; ; number++) kept = { kept, number, text: `${number}` };

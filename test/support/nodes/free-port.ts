@@ -3,10 +3,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 /**
- * Ports for processes that are still to be started, and started again: between the moment at which a port is found to be
- * free and the one at which it is listened on, nobody else may come by it. So each process hands out ports of a block
- * that is its own for as long as it runs, from below those that systems give to whoever connects. A block belongs to the
- * process that listens on its first port.
+ * Allocates ports for processes that start or restart later. Nothing else may take a port between the check and its
+ * use, so each process allocates from its own block below the ephemeral range. A process claims a block for its
+ * lifetime by listening on the block's first port.
  */
 const firstBlock = 10_000;
 const blockPorts = 200;
@@ -29,7 +28,7 @@ export async function freePorts(count: number): Promise<number[]> {
 
 let turn: Promise<unknown> = Promise.resolve();
 
-/** The first of `count` neighbouring ports that are free; no port is handed out twice before the block is used up. */
+/** Returns the first of `count` consecutive free ports. No port is reused until the block is exhausted. */
 export function freeRange(count: number): Promise<number> {
   const found = turn.then(() => takeRange(count));
   turn = found.catch(() => {});
@@ -54,7 +53,7 @@ async function claimBlock(): Promise<void> {
     const first = firstBlock + ((start + index) % blocks) * blockPorts;
     const claim = await listenOn(first);
     if (claim === null) continue;
-    // Held until the process ends, and no reason for it not to.
+    // Hold the claim until the process exits, without keeping the process alive.
     claim.unref();
     next = first + 1;
     end = first + blockPorts;
@@ -63,7 +62,7 @@ async function claimBlock(): Promise<void> {
   throw new Error('every block of ports is in use');
 }
 
-/** null: the port is not to be had. */
+/** Returns null if the port is unavailable. */
 async function listenOn(port: number): Promise<Server | null> {
   const server = createServer((socket) => socket.destroy());
   server.listen(port, '127.0.0.1');

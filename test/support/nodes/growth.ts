@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 
 const growth = 8;
-/** Between what is in proportion (8 times) and what goes by the square (64 times). */
+/** The threshold between linear growth (8 times) and quadratic growth (64 times). */
 const maxTimes = growth ** 1.5;
 const tries = 5;
 const minMs = 50;
 
 /**
- * Asserts that the CPU time of `run` goes by the size that it is given, and not by its square: what a few bytes ask for
- * must not hold a thread up. Whoever grows too fast does so in every try.
+ * Asserts that the CPU time of `run` grows linearly with its size rather than quadratically, so that a small input
+ * cannot block a thread. Retries filter out noise, because quadratic code fails every attempt.
  */
 export async function assertProportional(size: number, run: (size: number) => unknown): Promise<void> {
   await run(size);
@@ -22,7 +22,7 @@ export async function assertProportional(size: number, run: (size: number) => un
   assert.fail(`${growth} times the size takes ${found.map((times) => times.toFixed(1)).join(', ')} times as long`);
 }
 
-/** Of one run of as many as the kernel's clock, which ticks some hundred times a second, can tell from none. */
+/** Returns the CPU time per run, averaged over enough runs for the kernel's clock of a few hundred hertz. */
 async function cpuMs(run: () => unknown): Promise<number> {
   const before = process.threadCpuUsage();
   for (let runs = 1; ; runs++) {

@@ -1,22 +1,22 @@
-/** A proxy on loopback in front of a test's S3 server, which delays, cuts and responds by itself. */
+/** A loopback proxy in front of a test's S3 server. It can delay requests, cut connections or fake responses. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export type HttpFault =
-  /** The server does not see the request. With status 200 and no body, a write is confirmed and forgotten. */
+  /** Responds without forwarding. Status 200 with no body simulates an acknowledged but lost write. */
   | { readonly status: number; readonly body?: string; readonly headers?: Record<string, string> }
   /** The request is passed on when the promise resolves. */
   | { readonly until: Promise<unknown> }
-  /** `request`: before the server sees it. `response`: after the server has done its work. */
+  /** Cuts the connection before the server sees the `request`, or before its `response` is delivered. */
   | { readonly cut: 'request' | 'response' }
-  /** So many bytes of the response's body pass. Then the connection is cut, or falls silent. */
+  /** Forwards this many bytes of the response body, and then cuts the connection or stalls. */
   | { readonly afterBytes: number; readonly next: 'cut' | 'silence' }
   | null;
 
 export interface FaultyProxy {
   readonly url: string;
-  /** Asked for each request, with a line such as `PUT /bucket/key?partNumber=1`. */
+  /** Called for each request, with a line such as `PUT /bucket/key?partNumber=1`. */
   fault: (line: string) => HttpFault;
   /** The lines of all requests. */
   readonly seen: string[];

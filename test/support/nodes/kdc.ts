@@ -30,7 +30,7 @@ export class Kdc {
     this.port = port;
   }
 
-  /** This process and its children use the realm from now on. */
+  /** Starts the KDC, and configures this process and its children to use its realm. */
   static async start(): Promise<Kdc> {
     const kdc = new Kdc(await freePort());
     const { home, port } = kdc;
@@ -54,7 +54,7 @@ export class Kdc {
     return kdc;
   }
 
-  /** Returns its path. */
+  /** Returns the path of the file. */
   writeKrb5Conf(name: string, ticketLifetime = '10h'): string {
     const defaults = [
       `default_realm = ${realm}`,

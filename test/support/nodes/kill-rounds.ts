@@ -1,4 +1,4 @@
-/** Rounds of kill -9 under load: after each, all that was acknowledged is looked for on the wire and in the files. */
+/** Kills a node under load repeatedly. After each kill, checks all acknowledged records over the wire and on disk. */
 import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,9 +17,9 @@ const topic = 'load';
 const partitions = 4;
 const segmentBytes = 1 << 20;
 const indexIntervalBytes = 4096;
-/** A clean stop, and files that must then be complete, after so many rounds. */
+/** After this many rounds, the node is stopped cleanly and its files must be complete. */
 const roundsBetweenStops = 5;
-/** Batches in flight of a producer times records of a batch. */
+/** A producer's in-flight batches multiplied by the records per batch. */
 const maxUnaccounted = 5 * 3;
 
 export interface KillRounds {
@@ -109,7 +109,7 @@ class Run {
     this.#tornTailsTruncated++;
     if (round % roundsBetweenStops < roundsBetweenStops - 1) this.#checkFiles(false);
     else {
-      // A closed log knows one batch of each producer: what is to be sent again is sent before.
+      // A reopened log only knows each producer's last batch, so finish all retries before stopping.
       await this.#settle();
       await this.#stopAndCheck();
     }
@@ -141,11 +141,11 @@ class Run {
     };
   }
 
-  /** Records, topics and configurations, as clients see them. */
+  /** Checks records, topics and configs from a client's point of view. */
   async #checkNode(unaccounted: number): Promise<void> {
     const client = await NodeClient.connect(this.#node.port, this.#t);
     for (let partition = 0; partition < partitions; partition++) {
-      // In flight at the kill, written all the same, and not yet sent again: at most what may be in flight.
+      // Only batches that were in flight at the kill can be written but unacknowledged.
       const strangers = await this.#checkPartition(client, partition);
       assert.ok(strangers <= unaccounted, `${strangers} records that nobody waits for`);
     }
@@ -159,7 +159,7 @@ class Run {
     client.wire.close();
   }
 
-  /** Returns how many records are there that no producer knows to be. */
+  /** Returns the number of records that no producer has accounted for. */
   async #checkPartition(client: NodeClient, partition: number): Promise<number> {
     const name = `${topic}-${partition}`;
     const records = await readPartition(client.wire, topic, partition);
@@ -215,7 +215,7 @@ class Run {
 
 /** What a torn write may leave at the end of a segment: noise, zeros, half a batch, a batch with a wrong checksum. */
 function tornTail(kind: number, segment: Uint8Array, random: SeededRandom): Uint8Array {
-  // A segment that was just begun has no batch to take a piece of.
+  // A new segment has no batch to copy a fragment from.
   if (kind % 4 === 0 || segment.length < 61) return Uint8Array.from({ length: 100 }, () => random.below(256));
   if (kind % 4 === 1) return new Uint8Array(4096);
   const firstBytes = 12 + new DataView(segment.buffer, segment.byteOffset).getInt32(8);

@@ -1,6 +1,6 @@
 import { DirectoryLockError, lockDirectories } from '../../../engine/io/directory-lock.ts';
 
-/** A process that locks the directories it is given, says so, and holds them until its standard input ends. */
+/** A process that locks the given directories, prints `locked`, and holds the locks until its standard input closes. */
 try {
   const locks = await lockDirectories(process.argv.slice(2));
   console.log('locked');

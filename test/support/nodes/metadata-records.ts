@@ -11,7 +11,7 @@ export interface ReadRecord {
   readonly message: Record<string, unknown>;
 }
 
-/** The metadata records in the log of a node that may be running, of Millrace or of Apache Kafka. */
+/** Reads the metadata log of a Millrace or Apache Kafka node, which may be running. */
 export async function readMetadataRecords(logDirectory: string): Promise<ReadRecord[]> {
   const codec = await loadMetadataRecordCodec();
   const directory = join(logDirectory, '__cluster_metadata-0');
@@ -21,7 +21,7 @@ export async function readMetadataRecords(logDirectory: string): Promise<ReadRec
     const bytes = readFileSync(join(directory, name));
     for (let at = 0; at + 61 <= bytes.length; ) {
       const size = batchSizeBytes(bytes, at);
-      // The rest is room that was made in advance, or a batch that is being written.
+      // The rest is preallocated space, or a partially written batch.
       if (batchBaseOffset(bytes, at) < 0 || size <= 61 || at + size > bytes.length) break;
       const base = batchBaseOffset(bytes, at);
       if (!batchIsControl(bytes, at)) {

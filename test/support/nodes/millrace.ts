@@ -1,4 +1,4 @@
-/** A node of ours in a process of its own, as `npm start` runs it, for the time of a test. */
+/** Runs a Millrace node in its own process, as `npm start` does, for the duration of a test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,20 +11,20 @@ import { waitTimeoutMs } from './until.ts';
 const root = join(import.meta.dirname, '../../..');
 
 export interface MillraceOptions {
-  /** Added to, and winning over, the properties of a plain single node. */
+  /** Extends and overrides the default single-node properties. */
   readonly properties?: Readonly<Record<string, string>>;
-  /** Keys of a plain single node that are left out. */
+  /** Default properties to omit. */
   readonly without?: readonly string[];
   /** Given as `--override key=value`. */
   readonly overrides?: Readonly<Record<string, string>>;
-  /** `log.dirs`; a temporary directory that goes with the node otherwise. */
+  /** `log.dirs`. Defaults to a temporary directory that is removed with the node. */
   readonly directory?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Files that the process may have open, sockets included. */
+  /** The process's limit on open files, including sockets. */
   readonly openFiles?: number;
   /** Run in place of `bin/millrace.js`, with the same arguments. */
   readonly program?: string;
-  /** A command that becomes the node: its arguments end with the node's command line. */
+  /** A wrapper command that execs the node. The node's command line is appended to its arguments. */
   readonly behind?: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export interface EndedNode {
   readonly stderr: string;
 }
 
-/** A node that did not come to serve; `ended` tells how it ended. */
+/** The node exited before it was ready. `ended` has its exit status and output. */
 export class MillraceDidNotServe extends Error {
   override readonly name = 'MillraceDidNotServe';
   readonly ended: EndedNode;
@@ -82,7 +82,7 @@ class NodeProcess {
       });
       this.ended.then((ended) => reject(new MillraceDidNotServe(ended)), reject);
     });
-    // A node that is never asked to serve has nobody who waits for it.
+    // Avoid an unhandled rejection if the test never waits for the node to be ready.
     this.serving.catch(() => {});
   }
 
@@ -90,7 +90,7 @@ class NodeProcess {
     return this.lines.map((line) => `${line}\n`).join('');
   }
 
-  /** Waits for the end; kills the process when it takes too long. */
+  /** Waits for the process to exit, and kills it after the timeout. */
   async end(timeoutMs: number): Promise<EndedNode> {
     let late = false;
     const timer = setTimeout(() => {
@@ -104,7 +104,7 @@ class NodeProcess {
   }
 }
 
-/** A node that serves. Its ports and directory stay the same over `restart`. */
+/** A running node. It keeps its ports and directory across `restart`. */
 export class Millrace {
   readonly port: number;
   readonly controllerPort: number;
@@ -155,7 +155,7 @@ export class Millrace {
     return exitCode === null && signalCode === null;
   }
 
-  /** How the process ends, whoever ends it. */
+  /** Resolves when the process exits for any reason. */
   get ended(): Promise<EndedNode> {
     return this.#process.ended;
   }
@@ -165,7 +165,7 @@ export class Millrace {
     return this.#process.end(waitTimeoutMs);
   }
 
-  /** Resolves when the node serves; throws MillraceDidNotServe. */
+  /** Resolves when the node is ready. Throws MillraceDidNotServe. */
   async serving(): Promise<this> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
@@ -186,27 +186,27 @@ export class Millrace {
     return this.#process.stdout + this.#process.stderr;
   }
 
-  /** SIGTERM; throws unless the process ends with status 0. */
+  /** Sends SIGTERM. Throws unless the process exits with status 0. */
   async stop(): Promise<void> {
     this.#process.child.kill('SIGTERM');
     const { code } = await this.#process.end(waitTimeoutMs);
     if (code !== 0) throw new Error(`the node ended with status ${code}\n${this.output()}`);
   }
 
-  /** SIGKILL, and waits for the end. */
+  /** Sends SIGKILL and waits for the process to exit. */
   async kill(): Promise<void> {
     this.#process.child.kill('SIGKILL');
     await this.#process.end(waitTimeoutMs);
   }
 
-  /** Starts the process again, with the same files; it must have ended. */
+  /** Starts the process again with the same files. The previous process must have exited. */
   async restart(): Promise<void> {
     if (this.isRunning) throw new Error('the node is still running');
     this.#process = new NodeProcess(this.#args, this.#env, this.#program, this.#openFiles, this.#behind);
     await this.serving();
   }
 
-  /** Ends the node, well or badly, and removes what it leaves. */
+  /** Kills the node if it is running, and removes its files. */
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       if (this.isRunning) await this.kill();
@@ -217,8 +217,8 @@ export class Millrace {
 }
 
 /**
- * Starts a node and waits until it serves. With `t`, it is ended and its files are removed when that test is over; in
- * any case it does not outlive this process. Throws MillraceDidNotServe.
+ * Starts a node and waits until it is ready. With `t`, the node and its files are cleaned up after that test. It never
+ * outlives this process. Throws MillraceDidNotServe.
  */
 export async function startMillrace(
   options: MillraceOptions = {},
@@ -230,7 +230,7 @@ export async function startMillrace(
   return node.serving();
 }
 
-/** Runs a node that is expected to be refused, to its end. */
+/** Runs a node whose startup is expected to fail, and waits for it to exit. */
 export async function runRefusedMillrace(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
@@ -257,7 +257,7 @@ export function plainProperties(port: number, controllerPort: number, directory:
     'millrace.format.new.directories': 'true',
     'millrace.http.listeners': '',
     'millrace.metrics.listener': '',
-    // Whatever the machine has: most partitions are another shard's than the connection's.
+    // On any machine, most partitions then belong to a different shard than the connection.
     'num.io.threads': '2',
     'millrace.shards.max': '8',
     'millrace.shards.min': '8',

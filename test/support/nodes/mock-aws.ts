@@ -12,12 +12,12 @@ type Reply = readonly [status: number, body: string];
 
 const signerOf = ({ headers }: IncomingMessage): string => /Credential=([^/]+)/.exec(headers.authorization ?? '')![1];
 
-/** The id of each access key that it hands out says where it came from. */
+/** The ID of each issued access key identifies the service that issued it. */
 export class MockAws {
   readonly home: string;
   url = '';
   nowMs = Date.now;
-  /** Replaces what a container gets, for a real S3 server. */
+  /** Overrides the container credentials, for use with a real S3 server. */
   taskKeys: Record<string, string> = {};
   /** The ids that were handed out or refused. */
   readonly issued: string[] = [];
@@ -40,13 +40,13 @@ export class MockAws {
     return aws;
   }
 
-  /** Variables that lead every service of AWS here, and its files into `home`. */
+  /** Environment variables that point every AWS service to this mock, and the AWS config files to `home`. */
   get environment(): Record<string, string> {
     const endpoints = { AWS_ENDPOINT_URL: this.url, AWS_EC2_METADATA_SERVICE_ENDPOINT: this.url };
     return { ...noCloudCredentials, ...endpoints, HOME: this.home, AWS_CONFIG_FILE: join(this.home, 'config') };
   }
 
-  /** Writes a profile that takes a role with a container's credentials, which needs most parts of the provider. */
+  /** Writes a profile that assumes a role with container credentials, which exercises most of the provider. */
   taskWithRole(): Record<string, string> {
     writeFileSync(
       join(this.home, 'config'),

@@ -6,11 +6,11 @@
 import { devNull } from 'node:os';
 
 /**
- * Also for a process that inherits no variables. The config file is emptied because the SDK queries the instance
- * metadata service for a profile with `credential_source` even if it is disabled.
+ * Pass these to processes that do not inherit the environment. The config file is emptied because, for a profile with
+ * `credential_source`, the SDK queries the instance metadata service even if that is disabled.
  */
 export const noCloudCredentials = { AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: devNull } as const;
 
-// Among these are the addresses of a container's credentials.
+// These variables include the container credential endpoints.
 for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
 Object.assign(process.env, noCloudCredentials);

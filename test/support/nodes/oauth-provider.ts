@@ -13,7 +13,7 @@ export interface Claims {
   readonly issuer?: string;
   readonly lifetimeSeconds?: number;
   readonly others?: Readonly<Record<string, unknown>>;
-  /** The number of the key that signs, from 0. */
+  /** The index of the signing key. */
   readonly key?: 0 | 1;
   /** Whether the token names its key. */
   readonly namesKey?: boolean;
@@ -27,7 +27,7 @@ export interface OauthProvider {
   /** How often clients have requested the keys. */
   readonly keyRequests: () => number;
   readonly tokenRequests: () => number;
-  /** While the provider is out, it responds to every request with status 503. */
+  /** While this is set, the provider responds to every request with status 503. */
   isOut: boolean;
   /** The claims of people who authenticate with a browser. The provider asks for no password. */
   person: Claims;

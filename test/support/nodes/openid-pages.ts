@@ -3,12 +3,12 @@ import type { Claims } from './oauth-provider.ts';
 
 interface OpenIdPagesOptions {
   readonly issuer: () => string;
-  /** The person at the browser. */
+  /** Returns the claims of the browser's user. */
   readonly person: () => Claims;
   readonly token: (claims: Claims) => Promise<string>;
 }
 
-/** What an OpenID provider has for browsers. It asks for no password. */
+/** The browser-facing endpoints of an OpenID provider. They do not ask for a password. */
 export class OpenIdPages {
   private readonly options: OpenIdPagesOptions;
   private readonly nonces = new Map<string, string>();

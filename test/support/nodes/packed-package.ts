@@ -1,4 +1,4 @@
-/** The package as others install it, for tests of what they get. */
+/** Packs and installs the npm package, so that tests see what users get. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -22,8 +22,8 @@ export function copySources(): string {
 let path: string | undefined;
 
 /**
- * The file that `npm pack` makes of the present sources, made once in a process. It is made of a copy, so that the
- * checkout's own dist/ stays as it is for other tests.
+ * Runs `npm pack` on the current sources, once per process. It packs a copy, so that the checkout's dist/ stays
+ * unchanged for other tests.
  */
 export function packedPackage(): string {
   if (path !== undefined) return path;
@@ -36,14 +36,14 @@ export function packedPackage(): string {
 
 export interface Installation {
   readonly directory: string;
-  /** Of a system with `node`, npm and little more: there is no compiler on its PATH. */
+  /** A minimal environment with `node` and npm, but no compiler on the PATH. */
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** What npm and our scripts call, and git for a package from a repository. */
+/** The programs that npm and our scripts call, plus git for installing from a repository. */
 const programs = ['npm', 'npx', 'sh', 'git', 'readlink', 'dirname', 'basename', 'sed', 'grep', 'ls', 'uname', 'cat'];
 
-/** Installs a package, as `packedPackage()` or a URL names it, into an empty folder by `node`. */
+/** Installs a package from `packedPackage()` or a URL into an empty folder, using the given `node`. */
 export function installPackage(spec: string, node: string): Installation {
   const directory = makeTempDir('millrace-install-');
   const path = join(directory, 'path');
@@ -60,7 +60,7 @@ export function installPackage(spec: string, node: string): Installation {
   return { directory, env };
 }
 
-/** Returns what it printed; throws if it failed. */
+/** Returns the program's output, or throws if it fails. */
 export function run(program: string, parameters: readonly string[], cwd: string, env: NodeJS.ProcessEnv): string {
   const { status, stdout, stderr, error } = spawnSync(program, parameters, { cwd, env, encoding: 'utf8' });
   if (status !== 0)

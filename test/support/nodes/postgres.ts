@@ -15,7 +15,7 @@ const nobody = 65_534;
 
 export interface Postgres {
   readonly port: number;
-  /** Runs it as the user `postgres` in the database `postgres`, and returns the rows. */
+  /** Runs the statement as user `postgres` in database `postgres`, and returns the rows. */
   sql(statement: string): Promise<string>;
 }
 

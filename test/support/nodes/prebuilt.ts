@@ -9,5 +9,5 @@ export function prebuiltPath(name: string): string {
   return join(folder, `${name}.node`);
 }
 
-/** For tests of C code: why they are skipped, if the repository has none for this system. */
+/** The reason to skip native tests if the repository has no prebuilt binaries for this platform. */
 export const skipWithoutPrebuilt = existsSync(folder) ? false : `the C code is not compiled for ${prebuiltFolder}`;

@@ -1,4 +1,4 @@
-/** Reads a page of metrics strictly, as a scraper does; throws where the page is not what its format says. */
+/** Parses a metrics page as strictly as a scraper, and throws on any violation of the format. */
 
 export interface ScrapedSample {
   readonly name: string;
@@ -37,7 +37,7 @@ export class Scrape {
     this.samples = samples;
   }
 
-  /** The value of the sample with just these labels; undefined: there is none. */
+  /** Returns the value of the sample with exactly these labels, if there is one. */
   value(name: string, labels: Readonly<Record<string, string>> = {}): number | undefined {
     const wanted = Object.entries(labels);
     return this.samples.find(

@@ -16,7 +16,7 @@ export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
-  /** Standard output as it came, for tools that write bytes. */
+  /** The raw standard output, for tools with binary output. */
   readonly stdoutBytes: Buffer;
 }
 
@@ -35,7 +35,7 @@ export function dieWithUs(child: ChildProcess): void {
   });
 }
 
-/** Runs a command to its end. Rejects only when it cannot be started or runs out of time. */
+/** Runs a command to completion. Rejects only if it cannot be started or times out. */
 export function runCommand(
   file: string,
   args: readonly string[],
@@ -75,7 +75,7 @@ export function runCommand(
         resolve({ code: code ?? -1, stdout: stdoutBytes.toString(), stderr, stdoutBytes });
       }
     });
-    // A tool may end without reading all of its input; its exit status then tells the scenario, not our EPIPE.
+    // A tool may exit without reading all its input. Its exit status is then more informative than the EPIPE.
     child.stdin.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') reject(error);
     });

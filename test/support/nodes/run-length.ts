@@ -1,9 +1,6 @@
 import { type TestContext, test } from 'node:test';
 
-/**
- * `npm run test:long` runs the long form of tests that are long by nature: more seeds, states and rounds. It takes the
- * files that import this one.
- */
+/** `npm run test:long` runs tests with more seeds, states and rounds. It selects the files that import this module. */
 export const isLongRun = process.env.MILLRACE_LONG_TESTS === '1';
 
 export function byLength<T>(short: T, long: T): T {

@@ -21,9 +21,9 @@ export interface S3Server {
   readonly url: string;
   /** For commands and `openAddress`. `url` may be that of a proxy. */
   environment(url?: string): Record<string, string>;
-  /** The keys of a broker that tiers into the bucket, without `remote.log.storage.system.enable`. */
+  /** Broker properties for tiering into the bucket, except for `remote.log.storage.system.enable`. */
   brokerProperties(bucket: string, url?: string): Record<string, string>;
-  /** Makes an empty bucket and returns its name. */
+  /** Creates an empty bucket and returns its name. */
   newBucket(): Promise<string>;
   stop(): Promise<void>;
 }

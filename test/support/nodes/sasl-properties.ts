@@ -52,7 +52,7 @@ export function saslClient(
   };
 }
 
-/** The same for one of our clients. */
+/** The equivalent of `saslClient` for our own client. */
 export function ownAuthentication(mechanism: string, options: Readonly<Record<string, string>> = admin): SaslClients {
   return saslClients({ mechanism, jaas: jaas(mechanism, options), digests });
 }

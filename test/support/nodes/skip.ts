@@ -5,8 +5,8 @@ export interface Skippable {
 }
 
 /**
- * Skips a test because a program is not installed, and says which; returns false, for the test to return. With
- * MILLRACE_REQUIRE_PEERS=1 the test fails instead.
+ * Skips a test because the named program is missing, and returns false. With MILLRACE_REQUIRE_PEERS=1, the test fails
+ * instead.
  */
 export function skipForWant(t: Skippable, program: string): false {
   if (process.env.MILLRACE_REQUIRE_PEERS === '1') throw new Error(`${program} is required here and not installed`);

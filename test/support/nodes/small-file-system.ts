@@ -1,8 +1,8 @@
-/** File systems that are full or read-only. Who may not mount any gets the nearest thing that the kernel does for him. */
+/** Provides full or read-only file systems, or the closest approximation if the user cannot mount them. */
 import { chmodSync, mkdirSync } from 'node:fs';
 import { runCommand } from './run-command.ts';
 
-/** Whether a small tmpfs lies at `path` now, until `unmount`. */
+/** Mounts a small tmpfs at `path` until `unmount`. Returns whether that succeeded. */
 export function mountSmall(path: string, sizeBytes: number): Promise<boolean> {
   mkdirSync(path, { recursive: true });
   return mount(['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', path]);
@@ -12,7 +12,7 @@ export async function resize(path: string, sizeBytes: number): Promise<void> {
   if (!(await mount(['-o', `remount,size=${sizeBytes}`, path]))) throw new Error(`${path} cannot be made larger`);
 }
 
-/** Lets nothing be made or opened for writing in a directory from now on; returns what lets it again. */
+/** Prevents creating files in a directory or opening them for writing. Returns a function that undoes this. */
 export async function makeReadOnly(path: string): Promise<() => Promise<void>> {
   // A mount cannot become read-only while a file is open for writing through it, so it is prepared at another path.
   const staging = `${path}.read-only`;
@@ -23,12 +23,12 @@ export async function makeReadOnly(path: string): Promise<() => Promise<void>> {
     if (!isMounted) throw new Error(`${path} cannot be made read-only`);
     return () => unmount(path);
   }
-  // Only root may mount, and everybody else is stopped by this.
+  // Only root can mount, but permissions are enough to stop any other user.
   chmodSync(path, 0o555);
   return async () => chmodSync(path, 0o755);
 }
 
-/** A node may be there still: the directory is not to be. */
+/** Unmounts lazily, because a node may still be using the directory. */
 export async function unmount(path: string): Promise<void> {
   await runCommand('umount', ['-l', path]);
 }

@@ -8,10 +8,10 @@ import { until } from './until.ts';
 
 const thirtyYearsMs = String(30 * 365 * 86_400_000);
 const after = (ms: string) => [{ key: 'millrace.deliver-after', value: ms }];
-/** Each has one record that still waits. */
+/** Each topic has one record that is not due yet. */
 const topics = ['delayed', 'retries'];
 
-/** Plain, delivered and waiting records; a retry that came back, one that waits, and a dead letter with its receipt. */
+/** Stores plain, delivered and pending records, a delivered and a pending retry, and a dead letter with its receipt. */
 export async function storeDelays(bootstrap: string): Promise<void> {
   await using client = await connect({ bootstrap });
   const configs = {
@@ -37,7 +37,7 @@ export async function storeDelays(bootstrap: string): Promise<void> {
     const ends = await client.admin.offsets(topics.map((topic) => ({ topic, partition: 0, at: 'latest' })));
     return ends.map(({ offset }) => offset).join() === '4,5';
   }, 'copies and receipt are written');
-  // From now on a producer is refused, and told how many records wait.
+  // With this limit, producers get an error that reveals how many records are pending.
   const set = new Map([['millrace.delayed.max.records', '0']]);
   for (const name of topics) await alterConfigs(client, { type: resourceType.topic, name }, { set });
 }

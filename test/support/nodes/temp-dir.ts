@@ -5,10 +5,10 @@ import './no-cloud-credentials.ts';
 
 const made = new Set<string>();
 let watching = false;
-/** `MILLRACE_KEEP_DATA=1` leaves all directories of a test for a look at them, and prints their names. */
+/** `MILLRACE_KEEP_DATA=1` keeps all test directories for inspection, and prints their paths. */
 const isKept = process.env.MILLRACE_KEEP_DATA === '1';
 
-/** Makes an empty directory under the system's temporary one, or under `parent`. It is removed when the process ends, if not before. */
+/** Creates an empty temporary directory under `parent`. It is removed at process exit at the latest. */
 export function makeTempDir(prefix = 'millrace-', parent = tmpdir()): string {
   const path = mkdtempSync(join(parent, prefix));
   made.add(path);
@@ -20,15 +20,15 @@ export function makeTempDir(prefix = 'millrace-', parent = tmpdir()): string {
   return path;
 }
 
-/** Removes a directory made by `makeTempDir`, with all that is in it. */
+/** Recursively removes a directory created by `makeTempDir`. */
 export function removeTempDir(path: string): void {
   if (!isKept) rmSync(path, { recursive: true, force: true, maxRetries: 3 });
   made.delete(path);
 }
 
 /**
- * A directory for the time of one test. It cannot always be removed while a node uses it, and a hook that throws skips
- * the later hooks that stop the node. A failed removal is therefore repeated after those.
+ * Creates a directory for one test. Removal can fail while a node uses it, and a hook that throws would skip the later
+ * hooks that stop the node. A failed removal is therefore retried after those hooks.
  */
 export function tempDirFor(t: { after(run: () => void): void }, prefix = 'millrace-'): string {
   const path = makeTempDir(prefix);

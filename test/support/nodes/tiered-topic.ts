@@ -22,10 +22,10 @@ export function tieringProperties(directory: string): Record<string, string> {
   };
 }
 
-/** Everything leaves the disk as soon as it can. */
+/** Topic configs that delete local segments as soon as possible. */
 export const tieredAtOnce = { 'remote.storage.enable': 'true', 'local.retention.ms': '1' };
 
-/** Its one partition. Each record's value is its number. */
+/** A tiered topic with one partition. Each record's value is its index. */
 export class TieredTopic {
   readonly name: string;
   writtenCount = 0;
@@ -76,7 +76,7 @@ export class TieredTopic {
     return partitions.filter(({ partition }) => partition.topic === this.name).flatMap(({ segments }) => segments);
   }
 
-  /** Until all segments in the catalog are finished, and the directory has the files of exactly these. */
+  /** Waits until all segments in the catalog are finished, and the directory contains exactly their files. */
   tidy(isSo: (segments: readonly ListedSegment[]) => boolean = () => true): Promise<void> {
     return until(async () => {
       const segments = await this.segments();
@@ -93,7 +93,7 @@ export class TieredTopic {
       return [...new Set(own.flatMap((path) => /\/\d{20}-([\w-]{22})\./.exec(path)?.[1] ?? []))].sort();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-      // A partition's directory went while it was listed.
+      // A partition's directory was deleted during the listing.
       return existsSync(this.directory) ? this.storedIds() : [];
     }
   }

@@ -4,7 +4,7 @@ import { type Credentials, makeAuthority, makeCertificate } from '../../../cli/m
 import type { TlsMaterial } from '../../../engine/base/tls.ts';
 import { makeTempDir } from './temp-dir.ts';
 
-/** An authority for tests, with the certificates that it signs, as texts and as files. */
+/** A certificate authority for tests. It provides its certificates as strings and as files. */
 export class TrialCertificates {
   readonly authority: Credentials = makeAuthority('authority');
   readonly directory = makeTempDir('millrace-certificates-');
@@ -15,7 +15,7 @@ export class TrialCertificates {
     writeFileSync(this.trustStore, this.authority.certificate);
   }
 
-  /** A key store in PEM; with hosts, for a node. An existing file with this name is replaced. */
+  /** Writes a PEM key store, replacing any with the same name. Pass `hosts` for a node's certificate. */
   keyStore(name: string, hosts: readonly string[] = []): string {
     const { key, certificate } = makeCertificate(this.authority, name, hosts);
     const path = join(this.directory, `${name}.pem`);
@@ -23,7 +23,7 @@ export class TrialCertificates {
     return path;
   }
 
-  /** The material for a connection. Without a name, it shows no certificate. */
+  /** Returns the TLS material for a connection. Without a name, it includes no certificate. */
   material(name: string | null, hosts: readonly string[] = [], terms: Partial<TlsMaterial> = {}): TlsMaterial {
     const own = name === null ? null : makeCertificate(this.authority, name, hosts);
     return {

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KafkaError } from '../../../client/errors.ts';
 import './no-cloud-credentials.ts';
 
-/** How long a test waits for what is to come: far more than it takes on the slowest machine. */
+/** The default timeout for waits in tests, which is generous even for the slowest machine. */
 export const waitTimeoutMs = 120_000;
 
-/** Waits until it is so. */
+/** Polls until the condition holds. */
 export async function until(isSo: () => boolean | Promise<boolean>, what = String(isSo)): Promise<void> {
   const giveUpAtMs = performance.now() + waitTimeoutMs;
   while (!(await isSo())) {
@@ -18,8 +18,8 @@ export async function until(isSo: () => boolean | Promise<boolean>, what = Strin
 type NoResponseYet = null | undefined | false;
 
 /**
- * Asks until there is a response, and returns it. An error counts as none, for nodes may be starting or be killed
- * meanwhile; but an assertion that fails ends the wait, and so does what a broker refuses.
+ * Polls until `ask` has a result, and returns it. Errors are retried, because nodes may be starting or being killed. A
+ * failed assertion or a rejection by a broker ends the wait.
  */
 export async function eventually<T>(
   ask: () => Promise<T | NoResponseYet> | T | NoResponseYet,
@@ -38,7 +38,7 @@ export async function eventually<T>(
   }
 }
 
-/** Waits until an HTTP server responds there, with whatever status. */
+/** Waits until the URL responds with any status. */
 export async function untilResponds(url: string): Promise<void> {
   const respondsTo = (): Promise<boolean> =>
     fetch(url).then(

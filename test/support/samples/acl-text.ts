@@ -1,7 +1,7 @@
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
 import type { AclContent } from '../../../engine/security/acl-filter.ts';
 
-/** From `allow User:a Read Topic orders`. A name that ends with `…` is a prefix. */
+/** Parses text such as `allow User:a Read Topic orders`. A name that ends with `…` is a prefix. */
 export function acl(text: string): AclContent {
   const [permission, principal, operation, type, name] = text.split(' ');
   return {

@@ -1,6 +1,4 @@
-/**
- * Tasks for the assignors of consumer groups, from a seed: the members and topics of a group change from task to task.
- */
+/** Seeded inputs for the consumer group assignors. A group's members and topics change from one task to the next. */
 import type {
   AssignedMember,
   AssignedPartitions,
@@ -11,10 +9,7 @@ import type {
 import { uuidFromBytes } from '#engine/protocol/uuid.ts';
 import type { SeededRandom } from './seeded-random.ts';
 
-/**
- * An id with the hash code `number` in Java. In Java's order, odd ones come first, because their first half is
- * negative.
- */
+/** Returns an ID whose Java hash code is `number`. Odd ones sort first in Java, because their high half is negative. */
 export function topicIdOf(number: number): string {
   const bytes = new Uint8Array(16);
   const halves = new DataView(bytes.buffer);
@@ -36,7 +31,7 @@ export function memberOf(memberId: string, more: Partial<AssignedMember> = {}): 
   return { memberId, instanceId: null, rackId: null, subscribed: new Set(), assignment: new Map(), ...more };
 }
 
-/** The next tasks of a group. Each begins with the result of the task before, as `assignor` decides. */
+/** Yields a group's successive tasks. Each starts from the assignment that `assignor` computed for the previous one. */
 export function* changingGroup(random: SeededRandom, assignor: Assignor, isAlike: boolean): Generator<AssignmentTask> {
   // A Java set of up to 15 ids is in the order of their hash codes.
   let partitions = Array.from({ length: 1 + random.below(14) }, () => 1 + random.below(12));

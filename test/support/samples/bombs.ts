@@ -1,4 +1,4 @@
-/** Few bytes that inflate, or say that they inflate, to very many. */
+/** Decompression bombs: small inputs that expand, or claim to expand, to a huge size. */
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
 import { lz4CompressFrame } from '../../../native-bindings/lz4-frame.ts';
 import { xxhash32 } from '../../../native-bindings/xxhash32.ts';

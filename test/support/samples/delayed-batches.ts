@@ -35,7 +35,7 @@ export interface SeenRecord {
   readonly headers: readonly string[];
 }
 
-/** What a consumer makes of the bytes of a fetch from `offset` on. */
+/** Decodes fetched bytes as a consumer would, starting at `offset`. */
 export function seenIn(bytes: Uint8Array, offset: number): { records: SeenRecord[]; nextOffset: number } {
   const { records, nextOffset } = readRecords({ topic: 'sample', partition: 0 }, bytes, offset, null);
   const text = (part: Uint8Array | null): string => Buffer.from(part ?? []).toString();

@@ -1,6 +1,6 @@
 /**
- * fast-check, with the same cases in every run, as of everything else that tests draw: what is found is found by whoever
- * changed something, and not by chance. `MILLRACE_SEED` draws others.
+ * fast-check with a fixed seed, like all randomness in tests, so that failures come from code changes rather than luck.
+ * Set `MILLRACE_SEED` to generate different cases.
  */
 import fc from 'fast-check';
 

@@ -1,6 +1,6 @@
 /**
- * Batches that no proper producer sends, each with the response of Apache Kafka 4.4.0 and, where it differs on purpose,
- * ours. The table is held against both.
+ * Malformed batches, each with the response of Apache Kafka 4.4.0, and with ours where it deliberately differs. Both
+ * brokers are tested against this table.
  */
 import { batchAttributes, batchHeaderBytes, batchLayout } from '../../../engine/protocol/batch-layout.ts';
 import { sealBatch } from '../../../engine/protocol/records/batch-view.ts';
@@ -45,7 +45,7 @@ export const code = {
   INVALID: 87,
 } as const;
 
-/** [name, bytes, Apache's code, our code if another, indices of record errors] */
+/** [name, bytes, Apache Kafka's code, our code if different, indices of record errors] */
 export type CaseRow = readonly [string, Uint8Array, number, number?, (readonly number[])?];
 
 export function onTopic(topic: HostileTopic, rows: readonly CaseRow[]): HostileCase[] {
@@ -73,7 +73,7 @@ export function batchOf(records: readonly SampleRecord[]): Uint8Array {
   return builderWith(records).build(checksum).slice();
 }
 
-/** A batch with something changed and the checksum right. */
+/** Applies a change to a batch and recomputes its checksum. */
 export function sealed(batch: Uint8Array, change: Change): Uint8Array {
   change(batch);
   sealBatch(batch, 0, checksum);
@@ -85,7 +85,7 @@ function unsealed(batch: Uint8Array, change: Change): Uint8Array {
   return batch;
 }
 
-/** What comes is not exactly one batch of magic 2 with a good checksum. */
+/** Cases in which the data is not exactly one magic 2 batch with a valid checksum. */
 function frameCases(nowMs: number): HostileCase[] {
   const whole = () => batchOf(plainRecords(3, 100, nowMs));
   const { length } = whole();
@@ -116,7 +116,7 @@ function frameCases(nowMs: number): HostileCase[] {
     ['length 48', claim(48), code.CORRUPT],
     ['length 49', claim(49), code.CORRUPT],
     ['length -1', claim(-1), code.CORRUPT],
-    // Apache's sum of the length overflows.
+    // Apache Kafka's length calculation overflows.
     ['length 2^31 - 1', claim(0x7fff_ffff), code.UNKNOWN, code.INVALID],
     ['one byte longer', claim(length - 11), code.INVALID],
     ['one byte shorter', claim(length - 13), code.CORRUPT],
@@ -171,14 +171,14 @@ function attributeCases(nowMs: number): HostileCase[] {
   const { control, deleteHorizon, logAppendTime } = batchAttributes;
   return [
     ...onTopic('plain', [
-      // Apache fails on the codecs that there are not, and on bytes that are not of the codec.
+      // Apache Kafka fails on unknown codecs, and on data that does not match the codec.
       ['codec 5', attributes(5), code.UNKNOWN, code.INVALID],
       ['codec 7', attributes(7), code.UNKNOWN, code.INVALID],
       ['snappy in name only', attributes(2), code.UNKNOWN, code.INVALID],
       ['lz4 in name only', attributes(3), code.UNKNOWN, code.INVALID],
       ['zstd in name only', attributes(4), code.UNKNOWN, code.INVALID],
       ['control', attributes(control), code.INVALID],
-      // It would make the base timestamp a time of deletion.
+      // This flag would turn the base timestamp into a delete horizon.
       ['delete horizon', attributes(deleteHorizon), code.OK, code.INVALID],
       ['unused bit 7', attributes(0x80), code.OK],
       ['unused bit 15', attributes(-0x8000), code.OK],

@@ -1,4 +1,4 @@
-/** Compressed batches whose records lie, or whose compressed bytes are broken. */
+/** Compressed batches with malformed records or corrupt compressed data. */
 import { gzipSync } from 'node:zlib';
 import {
   batchAttributes,
@@ -15,7 +15,7 @@ import { plainRecords } from './record-samples.ts';
 const gzip = 1;
 const lz4 = 3;
 
-/** The batch under gzip; `change` sees the compressed bytes. */
+/** Compresses the batch with gzip. `change` can modify the compressed bytes. */
 function gzipped(batch: Uint8Array, change: (deflated: Uint8Array) => void = () => undefined): Uint8Array {
   const deflated = gzipSync(batch.subarray(batchHeaderBytes));
   change(deflated);
@@ -26,7 +26,7 @@ function gzipped(batch: Uint8Array, change: (deflated: Uint8Array) => void = () 
   });
 }
 
-/** The batch in an LZ4 frame of two blocks, not compressed, with something between them. */
+/** Wraps the records in an LZ4 frame of two uncompressed blocks, separated by the bytes in `between`. */
 function lz4Framed(batch: Uint8Array, flags: number, between: readonly number[] = []): Uint8Array {
   const head = Buffer.from([0x04, 0x22, 0x4d, 0x18, flags, 0x40, 0]);
   head[6] = (xxhash32(head, 4, 6) >>> 8) & 0xff;
@@ -91,7 +91,7 @@ export function compressedCases(nowMs: number): HostileCase[] {
     ]),
     ...onTopic('uncompressed', [
       ['gzip', gzipped(whole()), code.OK],
-      // Recompressing, Apache counts again.
+      // Apache Kafka renumbers the offsets when it recompresses.
       ['gzip, first offset delta 1', gzipped(put(offsetDelta, 1)), code.OK, code.INVALID],
     ]),
     ...onTopic('small', [['gzip, large inside', gzipped(batchOf(plainRecords(1, 5000, nowMs))), code.OK]]),

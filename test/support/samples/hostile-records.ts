@@ -1,9 +1,9 @@
-/** Records whose framing lies. With fewer than 64 bytes in all, every varint of these batches is a single byte. */
+/** Records with invalid framing. They total fewer than 64 bytes, so every varint is a single byte. */
 import { writeVarint } from '../../../engine/protocol/records/varints.ts';
 import { batchOf, code, type HostileCase, onTopic, sealed } from './hostile-batches.ts';
 import { plainRecords } from './record-samples.ts';
 
-/** Positions in the batch, of the first record's fields and the second's offset. */
+/** The positions in the batch of the first record's fields and the second record's offset. */
 export const firstRecord = 61;
 const timestampDelta = firstRecord + 2;
 export const offsetDelta = firstRecord + 3;

@@ -1,4 +1,4 @@
-/** A metadata log with something of everything: brokers, topics, configs, quotas, ACLs, credentials, tokens. */
+/** A metadata log with every kind of entity: brokers, topics, configs, quotas, ACLs, credentials and tokens. */
 import { writeFileSync } from 'node:fs';
 import { recordKey } from '../../../engine/metadata/metadata-record.ts';
 import type { MetadataRecord } from '../../../engine/protocol/record-frame.ts';
@@ -44,7 +44,7 @@ const broker = (brokerId: number) => ({
   logDirs: [directories[brokerId - 1]!],
 });
 
-/** What comes in one batch. */
+/** The records of one batch. */
 type Step = readonly (readonly [key: number, version: number, message: object])[];
 
 const steps: readonly Step[] = [

@@ -1,4 +1,4 @@
-/** The fewest properties that make a valid node. It is never started with them. */
+/** The minimal valid node configuration. It is never used to start a node. */
 export const minProperties = {
   'process.roles': 'broker,controller',
   'node.id': '1',

@@ -1,6 +1,6 @@
 import { type CheckpointedOffset, OffsetCheckpoint } from '../../../engine/log/checkpoints.ts';
 
-/** The file, with all its lines made in one go. */
+/** Formats a whole checkpoint file in one step. */
 export function formatOffsetCheckpoint(entries: readonly CheckpointedOffset[]): Uint8Array {
   const checkpoint = new OffsetCheckpoint();
   checkpoint.add(entries);

@@ -10,7 +10,7 @@ export interface OldRecord {
   readonly value: string | Uint8Array | null;
 }
 
-/** One record, not compressed; `attributes` of magic 1 may say 8: it has the time of its appending. */
+/** Builds one uncompressed record. With magic 1, an `attributes` value of 8 means LogAppendTime. */
 export function oldBatch(magic: 0 | 1, record: OldRecord, attributes = 0): Uint8Array {
   const key = record.key === null ? null : Buffer.from(record.key);
   const value = record.value === null ? null : Buffer.from(record.value);
@@ -31,7 +31,7 @@ export function oldBatch(magic: 0 | 1, record: OldRecord, attributes = 0): Uint8
   return Uint8Array.from(bytes);
 }
 
-/** Several records in a compressed one, which has the offset of the last. */
+/** Builds a compressed wrapper message, which has the offset of its last inner record. */
 export async function oldWrapper(
   magic: 0 | 1,
   codec: CompressionCodec,
@@ -44,7 +44,7 @@ export async function oldWrapper(
   return oldBatch(magic, { offset: records.at(-1)!.offset, timestampMs, key: null, value }, codec);
 }
 
-/** Records `from` to `to`, by turns alone and several in one, with the codecs of old times. */
+/** Builds records `from` to `to`, alternating between single messages and wrappers with the legacy codecs. */
 export async function oldRecords(magic: 0 | 1, from: number, to: number, keys = 10): Promise<Uint8Array[]> {
   const { none, gzip, snappy, lz4 } = compressionCodec;
   const batches: Uint8Array[] = [];

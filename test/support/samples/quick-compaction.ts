@@ -1,4 +1,4 @@
-/** Properties of a broker whose cleaner looks often, and needs little memory. */
+/** Broker properties for a cleaner that runs often and uses little memory. */
 export const quickCleaner = { 'log.cleaner.backoff.ms': '200', 'log.cleaner.dedupe.buffer.size': '2097152' };
 
 /** Configs of a topic that is compacted after a few records. */

@@ -1,4 +1,4 @@
-/** Random ACLs and requests, from so few names that they often match. */
+/** Random ACLs and requests, drawn from a small set of names so that they often match. */
 import type { StandardAcl } from '../../../engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission } from '../../../engine/security/acl-codes.ts';
 import { type Identity, ownIdentity } from '../../../engine/security/identity.ts';
@@ -8,7 +8,7 @@ const types = [2, 3, 4, 5];
 const names = ['a', 'ab', 'abc', 'abd', 'b', 'ba', '*', 'a*', 'hardcode', 'kafka-cluster'];
 const users = ['ann', 'bob', 'root', 'ANONYMOUS'];
 const hosts = ['10.0.0.1', '10.0.0.2', '10.0.1.1', '0:0:0:0:0:0:0:1', '2001:db8:0:0:0:0:0:1'];
-/** Some of them are impossible, as Apache Kafka's metadata may have had them before it knew networks. */
+/** Some are invalid, because Apache Kafka's metadata may contain such hosts from before it supported CIDR ranges. */
 const networks = [
   ...['10.0.0.0/8', '10.0.0.0/24', '10.0.0.2/31', '10.0.0.1/32', '0.0.0.0/0', '10.0.0.1/33', '300.0.0.0/8', 'a/b'],
   ...['::/0', '::1/128', '2001:db8::/32', '2001:DB8::2/126', '2001:db8::/127', '::ffff:10.0.0.0/104', '::1/129', '*/8'],
@@ -20,7 +20,7 @@ export interface AccessRequest {
   readonly host: string;
   readonly operation: number;
   readonly resourceType: number;
-  /** Null: about all resources of the type. */
+  /** Null refers to all resources of the type. */
   readonly name: string | null;
 }
 

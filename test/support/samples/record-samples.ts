@@ -17,7 +17,7 @@ export function utf8(value: string): Uint8Array {
   return text.encode(value);
 }
 
-/** `count` records of one second each, keyed, with values of `valueBytes`. */
+/** Returns `count` keyed records, one second apart, with values of `valueBytes`. */
 export function plainRecords(count: number, valueBytes = 100, firstTimestampMs = 1_700_000_000_000): SampleRecord[] {
   return Array.from({ length: count }, (_, index) => ({
     timestampMs: firstTimestampMs + index,
@@ -51,7 +51,7 @@ export function forJava(records: readonly SampleRecord[]): JavaRecord[] {
 
 const smallBytes = fc.option(fc.uint8Array({ maxLength: 300 }));
 
-/** fast-check's records have no prototype unless asked, and deepEqual minds. */
+/** By default, fast-check may generate objects without a prototype, which deepEqual treats as different. */
 const ordinary = { noNullPrototype: true } as const;
 
 export const sampleRecord: fc.Arbitrary<SampleRecord> = fc.record(

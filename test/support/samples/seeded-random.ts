@@ -1,6 +1,6 @@
 import type { Random } from '../../../engine/base/random.ts';
 
-/** Chance from a seed (mulberry32): the same seed gives the same run everywhere. */
+/** A seeded random generator (mulberry32). The same seed gives the same sequence on every platform. */
 export class SeededRandom implements Random {
   #state: number;
 

@@ -13,8 +13,8 @@ export const lastEpoch = 32_766;
 const name = '__transaction_state';
 
 /**
- * Stores transactional ids as if their clients had raised their epochs that far, which takes minutes. The ids must
- * belong to the first partition. The next process that leads it knows them so.
+ * Stores transactional IDs with the given epochs, which clients would take minutes to reach. The IDs must map to the
+ * first partition, and take effect when its next leader loads it.
  */
 export async function storeEpochs(bootstrap: string, ids: Readonly<Record<string, number>>): Promise<void> {
   await using client = await connectAsAdmin(bootstrap);
@@ -27,7 +27,7 @@ export async function storeEpochs(bootstrap: string, ids: Readonly<Record<string
   }
 }
 
-/** Only a client of this name may write to internal topics. */
+/** Only this client ID may write to internal topics. */
 export function connectAsAdmin(bootstrap: string): Promise<Client> {
   return connect({ bootstrap, clientId: '__admin_client' });
 }

@@ -1,4 +1,4 @@
-/** Segments for the stores of engine/buckets, which do not look into their bytes. */
+/** Sample segments for the stores in engine/buckets, which treat their contents as opaque. */
 import assert from 'node:assert/strict';
 import { createCipheriv, createHash, generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ export function idOf(seed: string): string {
   return noise(16, seed).toString('base64url');
 }
 
-/** Its log compresses, and its chunks do so unevenly. */
+/** The log is compressible, with a ratio that varies between chunks. */
 export function sampleSegment(seed: string, sizeBytes: number, changes: Partial<SegmentDescription> = {}) {
   const log = noise(sizeBytes, seed).map((byte, at) => (at % 3000 < 900 ? byte : byte & 1));
   const segment = {
@@ -54,13 +54,13 @@ export function sampleSegment(seed: string, sizeBytes: number, changes: Partial<
 
 export type Sample = ReturnType<typeof sampleSegment>;
 
-/** Without a transaction index, and with empty indexes of offsets and times, as a short segment has them. */
+/** Like a short segment, this has no transaction index, and empty offset and time indexes. */
 export function bareSegment(seed: string, sizeBytes: number): Sample {
   const { segment, content } = sampleSegment(seed, sizeBytes);
   return { segment, content: { ...content, offset: Buffer.alloc(0), time: Buffer.alloc(0), transaction: null } };
 }
 
-/** The store gives back the log, a range in its middle, and each index. */
+/** Asserts that the store returns the whole log, a range in its middle, and each index. */
 export async function assertStored(store: SegmentStore, { segment, content }: Sample): Promise<void> {
   for (const [startBytes, endBytes] of [[0], [segment.sizeBytes >> 1, segment.sizeBytes - 1]]) {
     const read = await bytesOf(store.fetch(segment, { startBytes, endBytes }));
@@ -72,7 +72,7 @@ export async function assertStored(store: SegmentStore, { segment, content }: Sa
   }
 }
 
-/** Writes a new RSA key pair, and returns the keys of Aiven's plugin that name its files. */
+/** Writes a new RSA key pair, and returns the Aiven plugin properties that point to it. */
 export function writeKeyPair(directory: string, id: string): Record<string, string> {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const [publicFile, privateFile] = [join(directory, `${id}.public.pem`), join(directory, `${id}.private.pem`)];

@@ -1,6 +1,6 @@
 import type { ValidationConfig } from '../../../engine/log/validation/validation-types.ts';
 
-/** A topic's configuration with Kafka's defaults, and what is given. */
+/** A topic's configuration with Kafka's defaults and the given overrides. */
 export function validationConfig(given: Partial<ValidationConfig> = {}): ValidationConfig {
   return {
     topicPartition: 'topic-0',

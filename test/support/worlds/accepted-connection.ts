@@ -5,7 +5,7 @@ import type { Transport } from '../../../engine/base/transport.ts';
 import { listen } from '../../../engine/io/net/listener.ts';
 import type { MemoryEvents } from './memory-events.ts';
 
-/** A connection that a listener took, and its client, of whom it has heard `first`. */
+/** Returns both ends of an accepted connection, after the server has received `first`. */
 export async function acceptedConnection(
   t: TestContext,
   events: MemoryEvents,

@@ -1,4 +1,4 @@
-/** Controllers and brokers in one thread: controllers behind their listeners, brokers that reach them by connections. */
+/** Controllers and brokers in one thread. The brokers connect to the controllers' listeners. */
 
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -27,7 +27,7 @@ import { noVoterChanges } from './no-voter-changes.ts';
 import { SteppedClock } from './stepped-clock.ts';
 import { connectPair } from './transport-pair.ts';
 
-/** One controller of the quorum. Its log is a copy that `ChannelCluster` keeps up. */
+/** One controller of the quorum. `ChannelCluster` keeps its copy of the log up to date. */
 export class QuorumMember {
   readonly id: number;
   readonly image = new MetadataImage();
@@ -36,7 +36,7 @@ export class QuorumMember {
   readonly listener: ControllerListener;
   readonly connections = new Set<Transport>();
   isReachable = true;
-  /** Whether what is committed counts as acted on by all shards at once. */
+  /** Whether committed metadata immediately counts as applied by all shards. */
   publishes = true;
 
   constructor(id: number, clock: SteppedClock, logger: MemoryLogger, leaderId: () => number) {
@@ -101,7 +101,7 @@ export class QuorumMember {
     return this.listener.accept(transport, 'CONTROLLER');
   }
 
-  /** Every connection to it breaks, and it takes none. */
+  /** Breaks all connections to this controller, and refuses new ones. */
   unplug(): void {
     this.isReachable = false;
     for (const transport of this.connections) transport.destroy();
@@ -113,7 +113,7 @@ export class ChannelCluster {
   readonly clock = new SteppedClock();
   readonly logger = new MemoryLogger();
   readonly members: readonly QuorumMember[];
-  /** As brokers know it; -1 for none. */
+  /** The leader as known to the brokers, or -1 for none. */
   leaderId = -1;
   readonly failures: unknown[] = [];
   private readonly toControllers: ToController[] = [];
@@ -126,7 +126,7 @@ export class ChannelCluster {
     return this.members.find((each) => each.id === id)!;
   }
 
-  /** Another leads, with what the last one had committed. Brokers hear of it when `isHeard`. */
+  /** Elects a new leader with the previous leader's committed log. Brokers are only notified if `isHeard`. */
   elect(id: number, isHeard = true): void {
     const last = this.members.find(({ log }) => log.isLeader());
     last?.log.resign();
@@ -146,7 +146,7 @@ export class ChannelCluster {
     for (const toController of this.toControllers) toController.leaderChanged();
   }
 
-  /** A broker's channels to the controller, on a node that has the controller of the same id where there is one. */
+  /** Creates a broker's controller channels. The broker shares a node with any controller that has the same ID. */
   broker(id: number): ToController {
     const own = this.members.find((member) => member.id === id);
     const toController = createControllerChannels({
@@ -176,7 +176,7 @@ export class ChannelCluster {
     return toController;
   }
 
-  /** Lets things happen, and time pass a little, until something is so. */
+  /** Runs turns and advances the clock in small steps until the condition holds. */
   async until(isSo: () => boolean, stepMs = 5): Promise<void> {
     for (let turns = 0; !isSo(); turns++) {
       if (turns > 20_000) throw new Error('it never came to be');
@@ -185,7 +185,7 @@ export class ChannelCluster {
     }
   }
 
-  /** Lets everything happen that needs no time. */
+  /** Runs all pending work without advancing the clock. */
   async settle(): Promise<void> {
     for (let turns = 0; turns < 50; turns++) await turn();
   }

@@ -1,4 +1,4 @@
-/** Cleanings on the test's own thread, over any disk. */
+/** Runs compaction jobs on the test's thread, over any disk. */
 import type { Compression } from '../../../engine/base/codec.ts';
 import type { Disk } from '../../../engine/base/disk.ts';
 import { promised } from '../../../engine/base/promised.ts';
@@ -18,11 +18,11 @@ import { compression as nativeCompression } from '../../../native-bindings/compr
 import { ManualClock } from './log-fixture.ts';
 
 export interface JobHooks {
-  /** Looks at, or changes, what the log asks for. */
+  /** Inspects or modifies the log's cleaning request. */
   readonly request?: (request: CleaningRequest) => CleaningRequest;
   /** Awaited before each cleaned segment is handed over. */
   readonly beforeReplace?: () => Promise<void> | void;
-  /** Awaited when it got a response. */
+  /** Awaited after the log has responded to each replacement. */
   readonly afterReplace?: (verdict: ReplaceVerdict) => Promise<void> | void;
   readonly compression?: Compression;
 }
@@ -63,7 +63,7 @@ export const testSettings: CleaningSettings = {
   hashKey: Uint32Array.of(1, 2, 3, 4),
 };
 
-/** Flushes the log, plans, and cleans, whatever the plan thinks of being due. */
+/** Flushes and compacts the log, even if compaction is not due. */
 export async function cleanTestLog(
   log: PartitionLog,
   jobs: CleaningJobs,

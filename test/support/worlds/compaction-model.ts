@@ -1,4 +1,4 @@
-/** A compacted log as a list of records, cleaned the naive way; and the load that fills both. */
+/** A reference model that naively compacts a list of records, and a load that fills both it and the real log. */
 import { type CompressionCodec, compressionCodec } from '../../../engine/base/codec.ts';
 import { completed } from '../../../engine/base/promised.ts';
 import type { PartitionLog } from '../../../engine/log/partition-log.ts';
@@ -30,7 +30,7 @@ interface ModelBatch {
   readonly endOffset: number;
   readonly isControl: boolean;
   records: ModelRecord[];
-  /** Of data: part of a transaction that was aborted. */
+  /** For data batches: whether the transaction was aborted. */
   isAborted: boolean;
   horizonMs: number | null;
 }
@@ -40,7 +40,7 @@ const codecs: readonly CompressionCodec[] = Object.values(compressionCodec);
 
 export class CompactionModel {
   batches: ModelBatch[] = [];
-  /** The producers that append are this one and the three after it; those before have fallen silent. */
+  /** This producer and the next three are active. Lower IDs no longer write. */
   firstProducerId = 0;
   readonly #random: SeededRandom;
   readonly #keys: number;
@@ -52,7 +52,7 @@ export class CompactionModel {
     this.#keys = keys;
   }
 
-  /** Appends a batch by chance: of one of a few producers, in a transaction or not, or the end of a transaction. */
+  /** Appends a random batch from one of a few producers: plain data, transactional data or a marker. */
   async append(log: PartitionLog, timestampMs: number): Promise<void> {
     const chosen = this.#random.below(5) - 1;
     const producerId = chosen < 0 ? chosen : chosen + this.firstProducerId;
@@ -61,7 +61,7 @@ export class CompactionModel {
     else await this.#appendData(log, producerId, timestampMs);
   }
 
-  /** No transaction is open after it. */
+  /** Ends all open transactions. */
   async endTransactions(log: PartitionLog): Promise<void> {
     for (const [producerId, open] of [...this.#open]) await this.#endTransaction(log, producerId, open);
   }
@@ -109,7 +109,7 @@ export class CompactionModel {
     this.#open.set(producerId, open);
   }
 
-  /** What a cleaning does that mapped [fromOffset, endOffset), in all segments that begin below `endOffset`. */
+  /** Models a compaction that maps [fromOffset, endOffset) and cleans all segments that begin below `endOffset`. */
   clean(fromOffset: number, endOffset: number, segmentsEnd: number, nowMs: number, deleteRetentionMs: number): void {
     const newest = new Map<string, number>();
     for (const batch of this.batches) {
@@ -134,7 +134,7 @@ export class CompactionModel {
     return this.batches.flatMap(({ records }) => records);
   }
 
-  /** Offsets of records that were aborted and are left. */
+  /** Returns the offsets of the remaining aborted records. */
   abortedOffsets(): Set<number> {
     return new Set(
       this.batches
@@ -144,7 +144,7 @@ export class CompactionModel {
     );
   }
 
-  /** The newest value of each key, of what is left. */
+  /** Returns the latest remaining value of each key. */
   newest(): Map<string, string | null> {
     const values = new Map<string, string | null>();
     for (const batch of this.batches) {
@@ -172,7 +172,7 @@ export async function batchesOf(log: PartitionLog, maxBytes = 700): Promise<Uint
   return batches;
 }
 
-/** The records of batches, those of control left out. */
+/** Returns the records of all non-control batches. */
 export function recordsIn(batches: readonly Uint8Array[]): ModelRecord[] {
   const records: ModelRecord[] = [];
   for (const batch of batches) {

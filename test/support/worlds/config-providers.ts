@@ -4,8 +4,8 @@ import { join } from 'node:path';
 const classes = 'org.apache.kafka.common.config.provider';
 
 /**
- * Makes files in `home`, and returns the settings of the providers `env`, `file` and `dir`. These may read the variables
- * `MILL_*` and what is in `home/open`.
+ * Creates files in `home`, and returns the settings for the `env`, `file` and `dir` providers. The providers may read
+ * `MILL_*` variables and the files in `home/open`.
  */
 export function providersIn(home: string): Map<string, string> {
   for (const name of ['open', 'open/inner', 'open-not']) mkdirSync(join(home, name));

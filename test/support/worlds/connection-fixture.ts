@@ -7,7 +7,7 @@ import { HeapBudget, ShardIngress } from '../../../engine/shard/shard-ingress.ts
 import { MemoryShortage } from '../../../engine/threads/memory-shortage.ts';
 import { Waiters } from '../../../engine/threads/waiters.ts';
 
-/** A socket whose kernel is the test: reads land where the connection said right after the read before. */
+/** A socket for which the test plays the kernel. Each read goes to the buffer chosen right after the previous read. */
 export class FakeTransport implements Transport {
   readonly remoteAddress = '127.0.0.1';
   readonly remotePort = 1;
@@ -16,7 +16,7 @@ export class FakeTransport implements Transport {
   readonly written: Buffer[] = [];
   isPaused = false;
   isDestroyed = false;
-  /** Set to keep what is written from being taken by the kernel. */
+  /** Set this to keep writes queued, as if the socket buffer were full. */
   holdsWrites = false;
   private held: { bytes: number; done: ((failed: boolean) => void) | undefined }[] = [];
   private target: Uint8Array = new Uint8Array(0);
@@ -29,7 +29,7 @@ export class FakeTransport implements Transport {
     this.target = connection.receiveBuffer();
   }
 
-  /** Bytes come from the peer; those behind a pause wait for its end. Returns how many were taken. */
+  /** Delivers bytes from the peer. While the connection is paused, they are queued. */
   deliver(bytes: Uint8Array): void {
     this.pending.push(bytes);
     this.pump();
@@ -44,7 +44,7 @@ export class FakeTransport implements Transport {
     else done?.(false);
   }
 
-  /** The kernel takes all that is queued. */
+  /** Completes all queued writes. */
   takeWrites(): void {
     this.holdsWrites = false;
     const held = this.held;
@@ -96,18 +96,18 @@ export interface ConnectionFixtureOptions {
   readonly slabs?: number;
   readonly requestMaxBytes?: number;
   readonly heapBudgetBytes?: number;
-  /** Where false, a request can't start now. */
+  /** Returning false delays the start of a request. */
   readonly mayStart?: () => boolean;
-  /** Responds to each request at once, with its own bytes. */
+  /** Responds to each request immediately by echoing its bytes. */
   readonly echoes?: boolean;
 }
 
-/** A connection over a real arena and a transport of the test's. */
+/** A connection over a real arena and a fake transport. */
 export class ConnectionFixture implements RequestHandler {
   readonly arena: Arena;
   readonly metrics = new Metrics(Metrics.allocate());
   readonly heapWord = HeapBudget.allocate(1);
-  /** How often memory came back while somebody waited for it. */
+  /** How often memory was released while a waiter was blocked on it. */
   turnsRequested = 0;
   private readonly waiters = new Waiters(() => void (this.turnsRequested += 1));
   readonly memory: ShardIngress;
@@ -144,7 +144,7 @@ export class ConnectionFixture implements RequestHandler {
     this.transport.attach(this.connection);
   }
 
-  /** Counts on chunks beyond the shared landing place. */
+  /** The number of chunk references, excluding those of the shared receive buffer. */
   get heldCounts(): number {
     return this.arena.stats().heldCounts - this.idleCounts;
   }
@@ -181,7 +181,7 @@ export class ConnectionFixture implements RequestHandler {
     return 0;
   }
 
-  /** The end of a turn. */
+  /** Runs the end-of-turn processing. */
   async turn(): Promise<void> {
     for (let round = 0; round < 100; round++) {
       const ready = [...this.ready];
@@ -194,7 +194,7 @@ export class ConnectionFixture implements RequestHandler {
   }
 }
 
-/** A frame as a client sends it: size, then a body that tells of its number. */
+/** Builds a size-prefixed frame whose body encodes `number`. */
 export function requestFrame(number: number, bodyBytes: number): Buffer {
   const frame = Buffer.alloc(4 + bodyBytes, number & 0xff);
   frame.writeInt32BE(bodyBytes, 0);

@@ -115,7 +115,7 @@ export class DecisionFixture {
   }
 }
 
-/** A topic of CreateTopics whose replicas are placed by hand. */
+/** A CreateTopics entry with a manual replica assignment. */
 export function assignedTopic(
   name: string,
   assignments: readonly (readonly number[])[],

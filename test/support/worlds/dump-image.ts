@@ -1,6 +1,6 @@
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 
-/** The committed image as plain data, in an order of its own, so that equal images have equal dumps. */
+/** Returns the committed image as plain data in a canonical order, so that equal images have equal dumps. */
 export function dumpCommitted({ committed }: MetadataImage): object {
   const byName = [...committed.topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
@@ -16,7 +16,7 @@ export function dumpCommitted({ committed }: MetadataImage): object {
   };
 }
 
-/** The same of the last written state. */
+/** Like `dumpCommitted`, for the last written state. */
 export function dumpWritten({ written }: MetadataImage): object {
   const byName = [...written.topics()].map(([, topic]) => topic).sort((a, b) => (a.name < b.name ? -1 : 1));
   return {

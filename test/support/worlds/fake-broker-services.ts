@@ -1,4 +1,4 @@
-/** A shard's handlers without a shard: real shared tables and configuration, and the rest as the test wants it. */
+/** Runs a shard's handlers without a shard. Metadata tables and configuration are real, and the test stubs the rest. */
 
 import { randomBytes } from 'node:crypto';
 import { ShareSessions } from '#engine/broker/share/share-sessions.ts';
@@ -43,15 +43,15 @@ export interface FakeBrokerOptions {
   readonly shards?: number;
   readonly properties?: Readonly<Record<string, string>>;
   readonly brokers?: readonly BrokerView[];
-  /** Levels of more features than `metadata.version`. */
+  /** The levels of features other than `metadata.version`. */
   readonly features?: Readonly<Record<string, number>>;
-  /** Responses of the partitions' owners; by default one of success an item. */
+  /** Stubs the responses of partition owners. By default, every item succeeds. */
   readonly respond?: (owner: ThreadIndex, request: PartitionRequest) => unknown;
-  /** Responses of those who keep groups; 'wait' for none until the test gives it. */
+  /** Stubs the group coordinators' responses. 'wait' leaves the call pending until the test responds. */
   readonly groups?: (owner: ThreadIndex, request: GroupRequest) => GroupResponse | 'wait' | undefined;
   /** Decides what clients may do. Without it, everything is allowed. */
   readonly authorizer?: Authorizer;
-  /** Responses of those who keep transactional ids. */
+  /** Stubs the transaction coordinators' responses. */
   readonly transactions?: (owner: ThreadIndex, request: TransactionRequest) => TransactionResponse | undefined;
 }
 
@@ -76,7 +76,7 @@ export function brokerView(id: number, overrides: Partial<BrokerView> = {}): Bro
   };
 }
 
-/** What a request came to: its reply's frame (size and header included), or why its connection was given up. */
+/** The outcome of a request: its response frame, with size and header, or the reason its connection was closed. */
 export class FakeExchange implements ExchangePort {
   readonly bytes: Uint8Array;
   readonly chunk = -1;
@@ -146,25 +146,25 @@ export class FakeBroker {
   readonly fetchCalls: FetchCall[] = [];
   readonly created: string[] = [];
   readonly internalTopics: InternalTopic[] = [];
-  /** Calls of groups that wait, oldest first. */
+  /** Pending group calls, oldest first. */
   readonly waitingCalls: { readonly request: GroupRequest; respond(response: GroupResponse | undefined): void }[] = [];
   cancelledCalls = 0;
   readonly forwarded: Request[] = [];
-  /** What the controller returns to a request's body. */
+  /** Stubs the controller's response to a forwarded request body. */
   onForward: (body: Uint8Array) => Uint8Array | null = () => new Uint8Array(0);
   readonly metadata: SharedMetadata;
   readonly services: BrokerServices;
   readonly rows: readonly ApiHandler[];
   readonly peer: Peer;
   directories: readonly LogDirectoryView[] = [{ path: '/data', isOnline: true, totalBytes: 1000, usableBytes: 400 }];
-  /** Partitions whose replica here lies in a directory that is offline. */
+  /** Partitions whose local replica is in an offline directory. */
   readonly offlineRows = new Set<number>();
   cluster: ClusterView;
   resourceConfigs = new Map<number, Map<string, Map<string, string>>>();
   nextProducerId = 0n;
-  /** What a missing topic's creation comes to. */
+  /** Stubs the result of auto-creating topics. */
   onCreate: (names: readonly string[]) => ReadonlyMap<string, number> = () => new Map();
-  /** What the creation of an internal topic comes to. */
+  /** Stubs the result of creating an internal topic. */
   onCreateInternal: (topic: InternalTopic) => number = () => 0;
   /** Set to hold fetches and produces back until a test finishes them. */
   holdsCalls = false;
@@ -214,7 +214,7 @@ export class FakeBroker {
     return id;
   }
 
-  /** Gives a partition that was added another state. */
+  /** Updates the state of an existing partition. */
   write(topic: string, partition: number, state: Partial<PartitionState>): void {
     this.writer.updatePartition(this.rowOf(topic, partition), { ...ledHere, ...state }, 0);
   }
@@ -225,12 +225,10 @@ export class FakeBroker {
     return topics.partitionRow(topics.findByNameString(topic), partition);
   }
 
-  /**
-   * Sends a request through the API's row and decodes its response. Throws Aborted where the connection was given up.
-   */
+  /** Sends a request to the API's handler and decodes the response. Throws Aborted if the connection was closed. */
   async call(key: number, version: number, message: object): Promise<object> {
     const exchange = await this.send(key, version, message);
-    // A long response is made in parts, a turn each.
+    // A large response is built over several turns.
     while (this.clock.fireDue());
     await exchange.finished;
     return this.decode(key, version, exchange);
@@ -244,7 +242,7 @@ export class FakeBroker {
     return (await api.loadResponse()).decode(reader, version);
   }
 
-  /** Starts a request; the exchange tells when it is finished. */
+  /** Starts a request. The returned exchange reports when it has finished. */
   async send(key: number, version: number, message: object): Promise<FakeExchange> {
     const api = apiRow(key)!;
     const writer = new Writer();

@@ -29,7 +29,7 @@ for (const key of [19, 37, 43, 44, 45, 46, 56, 57, 62, 63, 64, 67, 70, 73]) {
 
 const from = { identity: ownIdentity, clientId: 'test' };
 
-/** A uuid that tells what it is of. */
+/** Returns a readable UUID that spells out its kind and numbers. */
 export function uuid(kind: string, ...numbers: readonly number[]): string {
   return `${kind}-${numbers.join('-')}-`.padEnd(21, 'x').concat('A');
 }
@@ -40,7 +40,7 @@ export interface FakeBroker {
   readonly epoch: bigint;
 }
 
-/** A controller on a log in memory, and brokers that exist as their requests only. Node 1 is nobody's broker. */
+/** A controller with an in-memory log, and fake brokers that only send requests. Node 1 is not a broker. */
 export class FakeBrokers {
   readonly log = new MemoryMetadataLog();
   readonly clock = new SteppedClock();
@@ -74,7 +74,7 @@ export class FakeBrokers {
     log.lead();
   }
 
-  /** The response; null where the controller has not given one. */
+  /** Returns the response, or null if the controller has not responded. */
   send<R>(key: number, version: number, message: object): R {
     const codec = codecs.get(key);
     assert.ok(codec);
@@ -89,7 +89,7 @@ export class FakeBrokers {
     return response as R;
   }
 
-  /** The broker's connection to the controller drops. `died`: and its ports are closed. */
+  /** Drops the broker's connection to the controller. With `died`, its ports also refuse connections. */
   drop(id: number, died: boolean): void {
     if (died) this.refusing.add(id);
     const connection = this.#connectionOf(id);
@@ -106,7 +106,7 @@ export class FakeBrokers {
     return connection;
   }
 
-  /** Returns the error code. `isClean`: the predecessor was stopped in order. */
+  /** Returns the error code. `isClean` means that the previous incarnation shut down cleanly. */
   register(id: number, incarnation = 0, isClean = false, directories = 1): number {
     const response = this.send<{ errorCode: number; brokerEpoch: bigint }>(62, 4, {
       brokerId: id,
@@ -169,7 +169,7 @@ export class FakeBrokers {
     return `${leader} isr ${isr} elr ${elr} last ${lastKnownElr}${recovering}`;
   }
 
-  /** The leader asks for an ISR, with the epochs as they are. Returns the partition's error code. */
+  /** Sends AlterPartition from the leader with the current epochs. Returns the partition's error code. */
   alterIsr(topic: string, index: number, isr: readonly number[]): number {
     const partition = this.partition(topic, index);
     const topicId = this.image.written.topicByName(topic)?.id;
@@ -203,7 +203,7 @@ export class FakeBrokers {
     return response.responses[0].partitions[0].errorCode;
   }
 
-  /** The broker tells that its replica of the topic's first partition lies in one of its directories. */
+  /** Assigns the broker's replica of the topic's first partition to one of its directories. */
   assign(id: number, directory: number, topic: string): void {
     const topics = [{ topicId: this.image.written.topicByName(topic)?.id, partitions: [{ partitionIndex: 0 }] }];
     const directories = [{ id: uuid('directory', id, directory), topics }];

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../engine/base/clock.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
 
-/** How a host takes a connection: null refuses it. */
+/** Accepts a connection, or returns null to refuse it. */
 type Accept = (transport: Transport) => TransportEvents | null;
 
-/** Streams between hosts of one thread, with the latency that a clock measures; links may be cut. */
+/** Streams between simulated hosts in one thread, with clock-driven latency and links that can be cut. */
 export class FakeNetwork {
   readonly #clock: Clock;
   readonly #latencyMs: () => number;
@@ -22,13 +22,13 @@ export class FakeNetwork {
     this.#listeners.set(host, accept);
   }
 
-  /** The host is gone, and all its connections with it. */
+  /** Removes the host and breaks all its connections. */
   unplug(host: string): void {
     this.#listeners.delete(host);
     for (const stream of [...this.#streams]) if (stream.touches(host)) stream.break();
   }
 
-  /** Nothing passes between the two until `heal`; what stands between them breaks. */
+  /** Partitions the two hosts until `heal`, and breaks their existing connections. */
   cut(a: string, b: string): void {
     this.#cut.add(pair(a, b));
     for (const stream of [...this.#streams]) if (stream.touches(a) && stream.touches(b)) stream.break();
@@ -102,7 +102,7 @@ class FakeEnd implements Transport {
   readonly #stream: FakeStream;
   #receiveBuffer: Uint8Array | undefined;
   #isPaused = false;
-  /** Came, and is not read. */
+  /** Data that has arrived but has not been read. */
   #arrived: Uint8Array[] = [];
   #dueMs = 0;
   #isClosed = false;

@@ -41,7 +41,7 @@ export class FakeTransport implements Transport {
     this.isDestroyed = true;
   }
 
-  /** The peer sends; it lands as the kernel would put it. */
+  /** Delivers bytes from the peer into the receive buffer, as the kernel would. */
   receive(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
       const receiveBuffer = this.events.receiveBuffer();

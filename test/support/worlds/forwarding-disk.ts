@@ -31,7 +31,7 @@ export type ForwardedOperation =
       readonly path: string;
     };
 
-/** A Disk before another one: sees every operation, and says when it goes on. */
+/** Wraps another Disk, intercepting each operation and deciding when to forward it. */
 export abstract class ForwardingDisk implements Disk {
   readonly inner: Disk;
 
@@ -39,7 +39,7 @@ export abstract class ForwardingDisk implements Disk {
     this.inner = inner;
   }
 
-  /** `run` hands the operation to the disk behind; to be called once. */
+  /** `run` forwards the operation to the inner disk, and must be called once. */
   protected abstract forward(operation: ForwardedOperation, run: () => void): void;
 
   get root(): string {

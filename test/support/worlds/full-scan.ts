@@ -30,7 +30,7 @@ const meshOf = (shard: Shard): Mesh => privateField(shard, 'mesh');
 
 /** Checks the shards of one node. */
 export class FullScan {
-  /** How many partitions were compared that a response took for idle. */
+  /** The number of partitions checked that a response had treated as idle. */
   comparedCount = 0;
   private readonly failed: (error: Error) => void;
   /** A restarted shard replaces its predecessor. */

@@ -2,13 +2,13 @@ import { type DiskOperationKind, SimulatedDisk, type SimulatedDiskOptions } from
 
 export interface HoldingDisk {
   readonly disk: SimulatedDisk;
-  /** What waits. May be changed at any time. */
+  /** The kinds of operation to hold. May be changed at any time. */
   readonly kinds: Set<DiskOperationKind>;
-  /** What was asked for and not done yet: each is done when it is called, and whoever calls it takes it out. */
+  /** The held operations. To complete one, remove it from the list and call it. */
   readonly held: (() => void)[];
 }
 
-/** A disk on which operations of some kinds wait until the test has them done; all others are done at once. */
+/** A disk that holds certain kinds of operation until the test releases them. All others complete immediately. */
 export function holdingDisk(
   kinds: readonly DiskOperationKind[],
   options: Omit<SimulatedDiskOptions, 'defer'> = {},

@@ -8,7 +8,7 @@ export type ThreadBody = Generator<Step, void, unknown>;
 
 export interface Execution {
   readonly threads: readonly ThreadBody[];
-  /** Called when nothing can go on but by an outside event: what must hold then. Throws. */
+  /** Checks the invariants when only an external event could make progress. Throws on a violation. */
   readonly settled: (parked: readonly boolean[]) => void;
 }
 
@@ -19,21 +19,21 @@ export interface Exploration {
   readonly truncated: number;
   readonly steps: number;
   readonly longest: number;
-  /** The first schedule that broke something, and how. */
+  /** The first failing schedule and its error. */
   readonly failure: { readonly error: Error; readonly schedule: readonly string[] } | null;
 }
 
 export interface ExploreOptions {
   /** Steps of all threads together after which a schedule is cut off. */
   readonly maxSteps: number;
-  /** Times that a parked thread may be woken by something other than its bell, in one execution. */
+  /** How often per execution a parked thread may be woken by something other than its doorbell. */
   readonly outsideEvents?: number;
   readonly maxSchedules?: number;
-  /** False: no schedule is left out, however alike. */
+  /** Set to false to explore all schedules, including equivalent ones. */
   readonly reduce?: boolean;
 }
 
-/** What a parked thread's `then` was given, and whether the notification came. */
+/** A parked thread and the callback that it passed to `then`. */
 interface Waiter {
   readonly thread: number;
   callback: () => void;
@@ -46,14 +46,14 @@ interface Choice {
 
 interface Node {
   readonly choices: readonly Choice[];
-  /** What each choice would do, in this execution's own memory: every execution makes its own. */
+  /** The operation of each choice. They refer to this execution's memory, so every execution rebuilds them. */
   operations: readonly (Step | undefined)[];
   /** Choices (as indexes) that need not be taken here: explored, or covered by a sibling of an ancestor. */
   readonly asleep: Set<number>;
   taken: number;
 }
 
-/** A thread that sleeps until its bell or another event yields this; it is resumed with true if the bell rang. */
+/** A thread yields this to sleep until its doorbell or another event. It resumes with true if the doorbell rang. */
 export const park: Step = ['park'];
 
 export function explore(start: () => Execution, options: ExploreOptions): Exploration {
@@ -74,7 +74,7 @@ export function explore(start: () => Execution, options: ExploreOptions): Explor
   return { ...totals, failure: null };
 }
 
-/** Moves on to the next schedule. False: that was the last one. */
+/** Advances to the next schedule. Returns false if none is left. */
 function backtrack(path: Node[]): boolean {
   for (let node = path.pop(); node !== undefined; node = path.pop()) {
     node.asleep.add(node.taken);
@@ -206,7 +206,7 @@ class Run {
     if (words[index] !== expected) return { async: false, value: 'not-equal' };
     const waiter: Waiter = { thread, callback: () => {} };
     this.waiters.push({ words, index, waiter });
-    // What the engine's promise is to its caller: `then`, and a callback that comes from the event loop.
+    // Mimics the real promise with a `then` whose callback runs from the event loop.
     return { async: true, value: new Later(waiter) };
   }
 }
@@ -224,7 +224,7 @@ class Later {
   }
 }
 
-/** A choice asleep at the parent stays asleep below if the parent's step has nothing to do with it. */
+/** A choice in the parent's sleep set stays asleep if it is independent of the parent's step. */
 function stillCovered(parent: Node, choice: Choice, operation: Step | undefined): boolean {
   const before = parent.choices.findIndex((c) => c.thread === choice.thread && c.outside === choice.outside);
   if (before < 0 || !parent.asleep.has(before) || parent.choices[parent.taken].thread === choice.thread) return false;
@@ -257,7 +257,7 @@ function describe(step: Step): string {
   return `${kind} ${rest.join(' ')}`;
 }
 
-/** A plain (not atomic) access, which scenarios announce so that others can come in between. */
+/** A non-atomic access. It yields so that other threads can interleave. */
 export function* plainRead(words: Int32Array, index: number): Generator<Step, number, unknown> {
   return (yield ['plainRead', words, index]) as number;
 }

@@ -1,5 +1,6 @@
 /**
- * Runs `read` with `write` just before its load number `at` of a shared word, as another thread may. False: it loads fewer.
+ * Runs `read`, and calls `write` just before its atomic load number `at`, as another thread might. Returns false if
+ * `read` performs fewer loads.
  */
 export function interruptedRead(at: number, read: () => void, write: () => void): boolean {
   const { load } = Atomics;

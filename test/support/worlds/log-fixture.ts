@@ -14,7 +14,7 @@ import { checksum } from '../../../native-bindings/checksum.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { MemoryLogger } from './memory-logger.ts';
 
-/** A clock that stands still until it is told otherwise. */
+/** A clock that only advances manually. */
 export class ManualClock implements Clock {
   nowMs: number;
 
@@ -38,7 +38,7 @@ export class ManualClock implements Clock {
     return { cancel: () => void this.#timers.splice(this.#timers.indexOf(timer), 1) };
   }
 
-  /** Moves on, and fires what was scheduled for until then. */
+  /** Advances the clock and fires the timers that are due. */
   advance(byMs: number): void {
     this.nowMs += byMs;
     const due = this.#timers.filter((timer) => timer.atMs <= this.nowMs);
@@ -75,7 +75,7 @@ export type OpenChoices = Partial<Omit<OpenLogOptions, 'disk' | 'environment' | 
   readonly config?: Partial<LogConfig>;
 };
 
-/** Opens `topic-0`. On a disk that completes at once the promise is settled by then. */
+/** Opens `topic-0`. With a synchronous disk, the returned promise is already settled. */
 export function openTestLog(disk: Disk, fixture: LogFixture, choices: OpenChoices = {}): Promise<PartitionLog> {
   const { config, ...rest } = choices;
   return new Promise((resolve, reject) =>
@@ -102,7 +102,7 @@ export interface TestBatch extends BatchOptions {
   readonly count?: number;
   readonly valueBytes?: number;
   readonly timestampMs?: number;
-  /** Added to the time of each further record. */
+  /** The timestamp increment between records. */
   readonly timestampStepMs?: number;
 }
 

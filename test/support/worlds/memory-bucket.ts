@@ -1,4 +1,4 @@
-/** A bucket in memory, with faults. It needs no timer: a call ends after a few turns of the promise queue. */
+/** An in-memory bucket with fault injection. It needs no timers, because calls complete within a few microtasks. */
 import {
   type Body,
   type ByteRange,
@@ -19,8 +19,8 @@ import { checkSignal, untilStopped } from '../../../engine/buckets/stopping.ts';
 export type BucketCall = 'put' | 'get' | 'head' | 'list' | 'delete';
 
 /**
- * A reason fails the call before it has an effect. `lost-response`: a put or delete takes effect, a get gives half of
- * its bytes, and then the call is `unreachable`. `forget`: a put is confirmed and not stored.
+ * A StoreFailure fails the call before it takes effect. With `lost-response`, a put or delete takes effect, or a get
+ * returns half its bytes, and the call then fails as `unreachable`. With `forget`, a put succeeds but is not stored.
  */
 export type BucketFault = StoreFailure | 'lost-response' | 'forget' | null;
 
@@ -30,7 +30,7 @@ export class MemoryBucket implements ObjectStore {
   readonly uploads = new Set<UnfinishedUpload>();
   /** How often each call was made. */
   readonly counts: Record<BucketCall, number> = { put: 0, get: 0, head: 0, list: 0, delete: 0 };
-  /** Asked at the start of each call. A promise holds the call up until it resolves or the call is aborted. */
+  /** Called at the start of each call. A promise delays the call until it resolves or the call is aborted. */
   fault: (call: BucketCall, key: string) => BucketFault | Promise<BucketFault> = () => null;
   pageCount = 1000;
   pieceBytes = 65_536;

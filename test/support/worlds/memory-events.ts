@@ -1,6 +1,6 @@
 import type { FileRange, Transport, TransportEvents } from '../../../engine/base/transport.ts';
 
-/** What a transport tells, kept; reads land in shared memory of `landingBytes`. */
+/** Records a transport's events. Reads go to a shared buffer of `landingBytes`. */
 export class MemoryEvents implements TransportEvents {
   readonly landingPlace: Uint8Array;
   readonly chunks: Uint8Array[] = [];
@@ -53,7 +53,7 @@ export class MemoryEvents implements TransportEvents {
     return Buffer.concat(this.chunks);
   }
 
-  /** Waits until something holds, looked at after each event. */
+  /** Waits until the condition holds, checking after each event. */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const look = () => {
@@ -67,7 +67,7 @@ export class MemoryEvents implements TransportEvents {
   }
 }
 
-/** Counts how often each write was told done, and how. */
+/** Records every completion callback of each write, with its outcome. */
 export class WriteLedger {
   readonly outcomes: boolean[][] = [];
 
@@ -85,7 +85,7 @@ export class WriteLedger {
     return (failed) => outcome.push(failed);
   }
 
-  /** True when every write was told exactly once. */
+  /** Whether every write was completed exactly once. */
   isComplete(): boolean {
     return this.outcomes.every((outcome) => outcome.length === 1);
   }

@@ -8,7 +8,7 @@ import { checksum } from '../../../native-bindings/checksum.ts';
 
 const batches = new MetadataBatchWriter(checksum, await loadMetadataRecordCodec());
 
-/** What a log tells its one follower. */
+/** The callbacks of the log's single listener. */
 export interface LogFollower {
   replay(record: MetadataRecord, offset: number, epoch: number): void;
   committed(highWatermark: number, lastEpoch: number, lastTimestampMs: number): void;
@@ -16,7 +16,7 @@ export interface LogFollower {
   resigned(epoch: number): void;
 }
 
-/** A metadata log in memory: takes what can be written, replays it at once, and commits when told to. */
+/** An in-memory metadata log that replays appended records immediately, and commits them on request. */
 export class MemoryMetadataLog implements ControllerLog {
   readonly records: MetadataRecord[] = [];
   /** Sizes of the batches, in order. */
@@ -24,7 +24,7 @@ export class MemoryMetadataLog implements ControllerLog {
   follower: LogFollower | null = null;
   /** Commits every append at once. */
   autoCommit = true;
-  /** Records not yet committed, over which appends are refused. */
+  /** Appends are rejected beyond this many uncommitted records. */
   uncommittedRecords = Number.POSITIVE_INFINITY;
   refuse: 'not-leader' | 'too-large' | 'backlogged' | null = null;
   #leading = false;
@@ -82,7 +82,7 @@ export class MemoryMetadataLog implements ControllerLog {
     this.follower?.becameLeader(this.#epoch);
   }
 
-  /** Loses what is not committed. */
+  /** Resigns and discards the uncommitted records. */
   resign(): void {
     this.#leading = false;
     this.records.length = this.#highWatermark;

@@ -1,6 +1,6 @@
 import type { MirrorStore, MirrorTable, MirrorTableName } from '../../../engine/base/mirror-store.ts';
 
-/** The stored state of one mirror, which all its users see at once. */
+/** An in-memory store for one mirror's state. Changes are immediately visible to all its users. */
 export class MemoryMirrorStore implements MirrorStore {
   readonly error = null;
   private readonly tables = new Map<string, Map<string, object>>();

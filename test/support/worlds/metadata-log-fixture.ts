@@ -16,7 +16,7 @@ import { SteppedClock } from './stepped-clock.ts';
 
 export const metadataCodec = await loadMetadataRecordCodec();
 
-/** A config record: the smallest with a state of its own. */
+/** Builds a config record, the smallest record that carries state. */
 export function configRecord(name: string, value: string): MetadataRecord {
   return { apiKey: 4, version: 0, message: { resourceType: 4, resourceName: '', name, value } };
 }
@@ -26,7 +26,7 @@ interface ConfigMessage {
   readonly value: string;
 }
 
-/** A state machine of names and values, which keeps apart what is written and what is committed. */
+/** A key-value state machine that tracks written and committed state separately. */
 export class ConfigListener implements MetadataListener {
   committedState = new Map<string, string>();
   overlay: { offset: number; name: string; value: string }[] = [];
@@ -35,7 +35,7 @@ export class ConfigListener implements MetadataListener {
   readonly events: string[] = [];
   onLeader: (epoch: number) => void = () => {};
   isInTransaction = false;
-  /** Written into snapshots besides the state: what these tests do not keep. */
+  /** Additional snapshot records, for state that this listener does not track. */
   extraRecords: readonly MetadataRecord[] = [];
   #isLoading = false;
 
@@ -124,7 +124,7 @@ const noCompression = {
   compress: (): Promise<Uint8Array> => Promise.reject(new Error('the metadata log is never compressed')),
 };
 
-/** Opens a node's metadata log on a disk; `start` it to take part. */
+/** Opens a node's metadata log on a disk. Call `start` to join the quorum. */
 export async function openNode(disk: Disk, options: NodeOptions = {}): Promise<TestNode> {
   const clock = options.clock ?? new SteppedClock();
   const logger = new MemoryLogger();
@@ -155,7 +155,7 @@ export async function openNode(disk: Disk, options: NodeOptions = {}): Promise<T
   return { driver, listener, clock, logger, failures };
 }
 
-/** On a real disk: the clock follows, at a millisecond a turn. */
+/** Like `until`, for a real disk. The clock advances by one millisecond per turn. */
 export async function eventually(node: TestNode, isDone: () => boolean): Promise<void> {
   const giveUpAtMs = performance.now() + waitTimeoutMs;
   while (performance.now() < giveUpAtMs) {
@@ -166,7 +166,7 @@ export async function eventually(node: TestNode, isDone: () => boolean): Promise
   throw new Error(`not within ${waitTimeoutMs} ms; failures: ${node.failures.join(', ')}`);
 }
 
-/** Lets disk and clock go on until `isDone`, some turns at the most. */
+/** Advances the disk and the clock until `isDone`, for at most `turns` turns. */
 export async function until(node: TestNode, isDone: () => boolean, turns = 2000): Promise<void> {
   for (let i = 0; i < turns; i++) {
     node.clock.advance(1);

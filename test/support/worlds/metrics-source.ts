@@ -1,4 +1,4 @@
-/** What metrics are made of, for tests: a node of two shards that runs and has two log directories. */
+/** A metrics source for tests: a running node with two shards and two log directories. */
 
 import { DirectoryHealth } from '#engine/base/directory-health.ts';
 import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
@@ -14,7 +14,7 @@ import { Recent } from '#engine/metrics/recent.ts';
 export interface MetricsFixture {
   readonly source: MetricsSource;
   readonly node: NodeCells;
-  /** Of the shards, then of the coordinator. */
+  /** The shards' metrics, followed by the coordinator's. */
   readonly threads: readonly Metrics[];
   /** Paths of directories that are offline. */
   readonly offline: Set<string>;

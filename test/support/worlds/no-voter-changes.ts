@@ -1,6 +1,6 @@
 import type { VoterChangeServices } from '#engine/quorum/network/voter-changes.ts';
 
-/** For controllers whose voters no client's request changes: such a request is told to go to the leader. */
+/** A stub for controllers whose voters clients never change. It redirects such requests to the leader. */
 export function noVoterChanges(clusterId: string): VoterChangeServices {
   const receive = (): never => {
     throw new Error('the voters of this replica are fixed');

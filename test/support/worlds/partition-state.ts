@@ -1,6 +1,6 @@
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 
-/** Of a partition whose only replica, in sync and leading, is on node 1, but for what is said otherwise. */
+/** Returns the state of a partition whose only replica is the leader on node 1, with the given overrides. */
 export function partitionState(otherwise: Partial<PartitionState> = {}): PartitionState {
   return {
     leader: 1,
@@ -18,5 +18,5 @@ export function partitionState(otherwise: Partial<PartitionState> = {}): Partiti
   };
 }
 
-/** Of the first log directory of a node that a test made up. */
+/** The ID of a fake node's first log directory. */
 export const firstDirectory = 'AAAAAAAAAAAAAAAAAAAAAg';

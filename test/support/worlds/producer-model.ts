@@ -1,4 +1,4 @@
-/** What a log's batches make of its producers, told plainly: to be compared with snapshots and with the engine's state. */
+/** A simple model that derives producer state from a log's batches, for comparison with snapshots and the engine. */
 import assert from 'node:assert/strict';
 import {
   batchBaseOffset,
@@ -79,7 +79,7 @@ export class ProducerModel {
     return null;
   }
 
-  /** A `.snapshot` file. */
+  /** Parses a `.snapshot` file. */
   static read(bytes: Uint8Array, name: string): ReadonlyMap<bigint, ModelProducer> {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     assert.equal(view.getInt16(0), 1, `${name} has version 1`);

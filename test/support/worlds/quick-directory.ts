@@ -3,7 +3,7 @@ import { SpeedPolicy } from '../../../engine/io/disk/speed-policy.ts';
 
 const forEver = Number.MAX_SAFE_INTEGER;
 
-/** Of a directory that responds at memory speed, however busy the machine is. */
+/** A policy that always treats the directory as fast, however busy the machine is. */
 export function quickDirectory(): SpeedPolicy {
   return new SpeedPolicy({ ...diskLimits.speed, bulkBytes: forEver, slowMs: forEver, stallMs: forEver });
 }

@@ -4,7 +4,7 @@ import { DirectoryState } from '../../../engine/io/disk/directory-state.ts';
 import { RealDisk, type RealDiskOptions } from '../../../engine/io/disk/real-disk.ts';
 import { MemoryLogger } from './memory-logger.ts';
 
-/** A RealDisk over a directory, with everything that a test does not care about chosen for it. */
+/** Creates a RealDisk over a directory, with defaults for everything that the test does not specify. */
 export function realDisk(root: string, options: Partial<RealDiskOptions> & { maxOpen?: number } = {}): RealDisk {
   return new RealDisk({
     root,

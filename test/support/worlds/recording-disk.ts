@@ -3,17 +3,17 @@ import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 import { parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
 
-/** What happened, in order: steps of the file system, and what the test knew at that point. */
+/** An entry in the recording: a file system step, or a mark with what the test knew at that point. */
 export type Recorded<M> = StoreStep | { readonly kind: 'mark'; readonly mark: M };
 
 /**
- * Writes down what is done to a disk, in the order of the calls, as the steps that a file system does. The disk behind
- * should complete at once, or the order of the calls is not that of the effects.
+ * Records disk operations as file system steps, in call order. The inner disk should be synchronous, so that operations
+ * take effect in the same order.
  */
 export class RecordingDisk<M> extends ForwardingDisk {
   readonly recorded: Recorded<M>[] = [];
 
-  /** Notes what holds from here on, such as what was acknowledged. */
+  /** Records a fact that holds from this point on, such as an acknowledged offset. */
   mark(mark: M): void {
     this.recorded.push({ kind: 'mark', mark });
   }
@@ -36,7 +36,7 @@ function stepsOf(operation: ForwardedOperation): StoreStep[] {
     case 'replaceFile': {
       const temporary = `${path}.tmp`;
       return [
-        // Where there is none this step does nothing.
+        // This step has no effect if the file does not exist.
         { kind: 'truncate', path: temporary, sizeBytes: 0 },
         { kind: 'write', path: temporary, positionBytes: 0, bytes: Uint8Array.from(operation.bytes) },
         { kind: 'sync', path: temporary },
@@ -67,29 +67,29 @@ function stepsOf(operation: ForwardedOperation): StoreStep[] {
 
 export interface CrashState<M> {
   readonly image: StoreImage;
-  /** The last mark before the crash, and those before it. */
+  /** All marks up to the crash. */
   readonly marks: readonly M[];
-  /** How many changes no fsync covered. */
+  /** The number of unsynced changes. */
   readonly pendingChanges: number;
-  /** Which state this is: enough to find it again. */
+  /** Identifies the state well enough to reproduce it. */
   readonly description: string;
 }
 
 export interface CrashChoices {
   readonly random: Random;
-  /** So many changes that no fsync covers are dropped at most, all others kept. */
+  /** The maximum number of unsynced changes to drop. All others are kept. */
   readonly maxDropped: number;
-  /** States that drop some of the changes, a step; each single change first, then subsets by chance. */
+  /** The number of states with dropped changes per step: single changes first, then random subsets. */
   readonly dropsPerStep: number;
-  /** Where no more changes than these could be lost, all subsets up to `maxDropped` are dropped, one after the other. */
+  /** With at most this many unsynced changes, every subset of up to `maxDropped` is tried. */
   readonly allSubsetsUpTo?: number;
-  /** Chance, one in so many, that a step is looked at; every one unless given. */
+  /** Examines a random one in this many steps. By default, every step is examined. */
   readonly everyNthStep?: number;
 }
 
 /**
- * The states that a power failure could have left: after every step, with nothing that was not synced, with all of it,
- * with a few changes dropped, and with the last write torn.
+ * Yields the states that a power failure could leave after each step: with no unsynced changes, with all of them, with
+ * a few dropped, and with the last write torn.
  */
 export function* crashStates<M>(
   start: StoreImage,
@@ -117,10 +117,7 @@ export function* crashStates<M>(
 }
 
 /** A step that the file system refused changed nothing when it was recorded, and changes nothing now. */
-/**
- * The disk as each process finds it that starts after the one before was killed: all that was done is there, and what no
- * fsync covered may be lost yet.
- */
+/** Yields the disk states after a process is killed. All changes are visible, but unsynced ones can still be lost. */
 export function* kills<M>(
   start: StoreImage,
   recorded: readonly Recorded<M>[],
@@ -188,7 +185,7 @@ function* dropSets(count: number, choices: CrashChoices): Generator<Set<number>>
   }
 }
 
-/** All sets of 1 to `most` of the numbers from `first` to below `count`. */
+/** Yields every subset of [first, count) with 1 to `max` elements. */
 function* subsets(count: number, max: number, first: number): Generator<Set<number>> {
   for (let index = first; max > 0 && index < count; index++) {
     yield new Set([index]);

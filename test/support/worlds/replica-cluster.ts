@@ -26,21 +26,21 @@ export interface ReplicaClusterOptions {
   readonly nodes?: number;
   readonly shards?: number;
   readonly partitions?: number;
-  /** The node that leads all partitions at first. By default the nodes take turns. */
+  /** The initial leader of all partitions. By default, leaders are assigned round-robin. */
   readonly leader?: number;
-  /** They take effect with the properties `withAcls`. */
+  /** ACLs only take effect with the `withAcls` properties. */
   readonly acls?: readonly StandardAcl[];
   /** Whether each Fetch response is compared with a full scan of its session, as it is by default. */
   readonly checksFetches?: boolean;
   readonly topicConfigs?: ReadonlyMap<string, string>;
   readonly properties?: ReadonlyMap<string, string>;
-  /** Dynamic, of all brokers. */
+  /** Cluster-wide dynamic configs. */
   readonly brokerConfigs?: ReadonlyMap<string, string>;
-  /** Log directories of each node. */
+  /** The number of log directories per node. */
   readonly directories?: number;
   /**
-   * An operation of a node's disk takes up to so long, one in twenty up to twenty times that; other things happen between
-   * any two. 0: each completes before its call returns.
+   * The maximum latency of a disk operation, except that one in 20 takes up to 20 times as long. Other events can run
+   * between any two operations. With 0, operations are synchronous.
    */
   readonly diskMs?: number;
 }
@@ -76,13 +76,13 @@ const produceVersion = 9;
 const fetchVersion = 12;
 const listOffsetsVersion = 9;
 
-/** Several nodes in one thread over a network, disks and a clock of our own; metadata are decided by a model. */
+/** Several nodes in one thread, with a simulated network, disks and clock, and a model of the controller. */
 export class ReplicaCluster {
   readonly clock = new SteppedClock();
   readonly logger = new MemoryLogger();
   readonly controller = new ReplicaController();
   readonly random: SeededRandom;
-  /** What disks draw does not change what others draw. */
+  /** A separate generator, so that the disks' draws do not affect other components. */
   readonly #diskRandom: SeededRandom;
   readonly network: FakeNetwork;
   readonly nodes = new Map<number, ReplicaNode>();
@@ -145,13 +145,13 @@ export class ReplicaCluster {
     return cluster;
   }
 
-  /** Of a node's log directories below its disk; none where the disk is the only one. */
+  /** The names of a node's log directories on its disk. Empty if the disk's root is the only one. */
   get directoryNames(): string[] {
     const { directories } = this.#options;
     return directories === 1 ? [] : Array.from({ length: directories }, (_, index) => `d${index}`);
   }
 
-  /** The disk of one life of a node: what that has under way when it ends does not happen. */
+  /** Attaches a disk to one incarnation of a node. Operations in flight when the node dies are dropped. */
   #attach(id: number, make: (options: SimulatedDiskOptions) => SimulatedDisk): void {
     const defer = (_: DiskOperation, run: () => void): void => {
       this.clock.schedule(this.#operationMs(), () => {
@@ -184,7 +184,7 @@ export class ReplicaCluster {
       brokerConfigs,
       acls,
       checksFetches,
-      // Of the moment: more is decided while it starts.
+      // Take a snapshot, because the controller keeps making changes while the node starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),
       logLost: (partition, isUnusable) => this.#loseReplica(id, partition, isUnusable),
@@ -194,7 +194,7 @@ export class ReplicaCluster {
       askController: (body, onResponse) => {
         this.clock.schedule(1 + this.random.below(3), () => {
           const response = this.controller.alterPartition(body);
-          // A response may be lost, and the change be made all the same.
+          // The response may be lost even though the change was applied.
           this.clock.schedule(1, () => onResponse(this.random.below(10) === 0 ? null : response));
           this.publish();
         });
@@ -218,7 +218,7 @@ export class ReplicaCluster {
     return { clusterId: 'test', brokers, features: this.features, featuresEpoch: this.controller.offset };
   }
 
-  /** Each node hears of it when it does. */
+  /** Publishes the metadata to each node after a random delay. */
   publish(): void {
     for (const node of this.nodes.values()) {
       this.clock.schedule(this.random.below(8), () => {
@@ -237,12 +237,12 @@ export class ReplicaCluster {
     this.#attach(id, (options) => before.copy(options));
   }
 
-  /** Everything in one of a node's directories fails until the node starts again. */
+  /** Fails all operations in one of a node's directories until the node restarts. */
   breakDirectory(id: number, directory: number): void {
     this.#scoped.get(id)![directory]!.isBroken = true;
   }
 
-  /** Changes a bit of a file behind the node's back. */
+  /** Flips a bit in a file without the node's knowledge. */
   turnBit(id: number, path: string, positionBytes: number, bit = 0): void {
     const disk = this.disks.get(id)!;
     const file = disk.file(path);
@@ -250,7 +250,7 @@ export class ReplicaCluster {
     disk.write(file, positionBytes, [byte], (error) => disk.close(file, () => assert.ifError(error)));
   }
 
-  /** The node tells the controller. */
+  /** Reports a failed directory to the controller. */
   #loseDirectory(id: number, directory: number): void {
     const node = this.nodes.get(id);
     this.clock.schedule(1 + this.random.below(5), () => {
@@ -288,10 +288,10 @@ export class ReplicaCluster {
     this.publish();
   }
 
-  /** Takes what was deferred, and lets wake-ups come in between, until nothing is left to do at this moment. */
+  /** Runs deferred work and wake-ups until nothing is left to do at the current time. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 2; idle++) {
-      // A shard that takes turn after turn waits for another, which a wake-up reaches only in between.
+      // Limit the turns, because a spinning shard may be waiting for another one that only wakes between rounds.
       for (let turns = 0; turns < 100; turns++) {
         const runs = this.#deferred;
         if (runs.length === 0) break;
@@ -313,7 +313,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** Runs until it is so; fails after `limitMs` of the cluster's time. */
+  /** Runs until the condition holds. Fails after `limitMs` of simulated time. */
   async until(check: () => boolean, what: string, limitMs = 20_000): Promise<void> {
     const endMs = this.clock.monotonicMs() + limitMs;
     while (!check()) {
@@ -322,7 +322,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** Lets time pass until a promise is settled that waits for the cluster. */
+  /** Advances time until a promise that depends on the cluster has settled. */
   async finish<T>(task: Promise<T>): Promise<T> {
     let isSettled = false;
     const settled = (): void => {
@@ -340,7 +340,7 @@ export class ReplicaCluster {
     return client;
   }
 
-  /** One with a connection of its own. */
+  /** Creates a client with its own connection. */
   newClient(id: number): RpcClient {
     return new RpcClient({
       connect: (events, connected) => this.network.connect('client', String(id), events, connected),
@@ -350,7 +350,7 @@ export class ReplicaCluster {
     });
   }
 
-  /** Null: without a response. */
+  /** `onResponse` receives null if there was no response. */
   produce(
     to: number,
     partition: number,
@@ -373,7 +373,7 @@ export class ReplicaCluster {
     });
   }
 
-  /** The same, waited for. */
+  /** Like `produce`, but waits for the outcome. */
   async produceAndWait(
     to: number,
     partition: number,
@@ -402,7 +402,7 @@ export class ReplicaCluster {
     return code!;
   }
 
-  /** A consumer's fetch of one partition, in a version that knows of followers. */
+  /** Fetches one partition as a consumer, in a version that supports fetching from followers. */
   async fetchAndWait(from: number, partition: number, offset: number, rackId: string): Promise<PartitionData> {
     const writer = new Writer();
     const topics = [
@@ -417,7 +417,7 @@ export class ReplicaCluster {
     return data!;
   }
 
-  /** Where a log ends for that reader; an error code is returned as a negative number. */
+  /** Returns the end offset as seen by `replicaId`, or a negated error code. */
   async endOffsetAt(id: number, partition: number, replicaId: number): Promise<number> {
     const writer = new Writer();
     const topics = [{ name: clusterTopic, partitions: [{ partitionIndex: partition, timestamp: -1n }] }];

@@ -20,7 +20,7 @@ export interface ModelBroker {
   fenced: boolean;
 }
 
-/** The decisions of a controller about a few partitions, as plain as can be: what leaders and followers are told. */
+/** A minimal model of the controller, which decides the leaders and ISRs of a few partitions. */
 export class ReplicaController {
   readonly topics: ModelTopic[] = [];
   readonly brokers = new Map<number, ModelBroker>();
@@ -29,7 +29,7 @@ export class ReplicaController {
   private nextBrokerEpoch = 100;
   /** Replicas in directories that have failed, as `broker/partition`. */
   private readonly lost = new Set<string>();
-  /** How often a leader wanted one of them in sync. */
+  /** How often a leader tried to add a lost replica to the ISR. */
   lostWanted = 0;
 
   register(id: number): void {
@@ -47,7 +47,7 @@ export class ReplicaController {
     });
   }
 
-  /** It leaves every ISR but where it is the last, and others lead where it led. */
+  /** Removes the broker from every ISR in which it is not the last member, and moves its leaderships. */
   fence(id: number): void {
     this.brokers.get(id)!.fenced = true;
     this.changeEach((state) => {
@@ -57,7 +57,7 @@ export class ReplicaController {
     });
   }
 
-  /** A directory of the broker has failed: these replicas of the first topic leave as if it were fenced. */
+  /** Models a failed directory: these replicas of the first topic leave their ISRs as if the broker were fenced. */
   loseReplicas(id: number, partitions: readonly number[]): void {
     for (const partition of partitions) {
       this.lost.add(`${id}/${partition}`);
@@ -76,7 +76,7 @@ export class ReplicaController {
     this.change(this.topics[0]!, partition, { directories: directories.with(replicas.indexOf(id), directory) });
   }
 
-  /** Other replicas, of which those that are in sync stay so; one of them leads where the leader is none any longer. */
+  /** Replaces the replicas. Retained ISR members stay in sync, and one takes over if the leader was removed. */
   reassign(topic: ModelTopic, partition: number, replicas: readonly number[]): void {
     const state = topic.partitions[partition]!;
     const isr = state.isr.filter((id) => replicas.includes(id));
@@ -84,14 +84,14 @@ export class ReplicaController {
     this.change(topic, partition, { replicas, isr, leader });
   }
 
-  /** Another replica in sync leads. */
+  /** Moves leadership to another in-sync replica. */
   moveLeader(topic: ModelTopic, partition: number): void {
     const state = topic.partitions[partition]!;
     const next = state.isr.find((id) => id !== state.leader && this.mayLead(id, state.isr));
     if (next !== undefined) this.change(topic, partition, { leader: next });
   }
 
-  /** A replica leads although it is not in sync. */
+  /** Elects a replica from outside the ISR. */
   electUnclean(topic: ModelTopic, partition: number, leader: number): void {
     this.change(topic, partition, { leader, isr: [leader] });
   }

@@ -1,6 +1,6 @@
 /**
- * Fails when a package that Millrace installs has a known hole (`npm audit`). Registries that keep only packages have no
- * advisories; then nothing can be said, and that is what it says.
+ * Fails if a dependency of Millrace has a known vulnerability (`npm audit`). If the registry provides no advisories, it
+ * reports that the result is unknown.
  */
 import { spawnSync } from 'node:child_process';
 import { repositoryRoot } from './source-files.ts';
@@ -10,7 +10,7 @@ export interface Verdict {
   readonly line: string;
 }
 
-/** What the JSON of `npm audit` means. */
+/** Interprets the JSON output of `npm audit`. */
 export function readAudit(output: string): Verdict {
   const report = JSON.parse(output);
   if (report.vulnerabilities === undefined) {

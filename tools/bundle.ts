@@ -1,7 +1,7 @@
 /**
- * Bundles what runs into dist/, which `bin/millrace.js` starts from while it is fresh: each thread loads one file of
- * JavaScript then, and not four hundred whose types are to be stripped. Run by `npm ci` and `npm run build`; a folder
- * given as argument is made in place of dist/.
+ * Bundles the runtime code into dist/, which `bin/millrace.js` uses while it is up to date. Each thread then loads one
+ * JavaScript file instead of stripping types from 400. Run by `npm ci` and `npm run build`. An optional argument names
+ * a different output folder.
  */
 import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -16,7 +16,7 @@ import { repositoryRoot } from './source-files.ts';
 
 const payloadJob = 'workers/jobs/check-payloads.ts';
 
-/** Modules that a thread begins with: they keep their places, so that they find each other (workers/thread-module-url.ts). */
+/** The threads' entry points. They keep their paths so that they can find each other (workers/thread-module-url.ts). */
 const entries = [
   'bin/main.ts',
   'bin/run.ts',
@@ -25,7 +25,10 @@ const entries = [
   ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: [payloadJob] }),
 ];
 
-/** A start waits for none of these unless tiering is on, so they share their code: each would hold the client and the registry again. */
+/**
+ * These entries only delay startup if tiering is on, so they share chunks instead of each bundling the client and the
+ * registry.
+ */
 const sharingEntries = [
   'cli/commands.ts',
   'cli/millrace/bench/load/thread.ts',
@@ -36,15 +39,17 @@ const sharingEntries = [
   payloadJob,
 ];
 
-/** Packages that are bundled ask for Node's modules in this way. */
+/** Bundled packages load Node's built-in modules with `require`. */
 const requireOfPackages = `import { createRequire as makeRequire } from 'node:module';
 const require = makeRequire(import.meta.url);`;
 
-/** The same for a bundle that is loaded with `require`. It has no `__filename` inside an application's ES module bundle. */
+/**
+ * Provides `import.meta.url` to CommonJS bundles. `__filename` is undefined inside an application's ES module bundle.
+ */
 const urlOfRequired = `const importMetaUrl = process.getBuiltinModule('node:url')
   .pathToFileURL(typeof __filename === 'string' ? __filename : (process.argv[1] ?? process.execPath)).href;`;
 
-/** Nor can it `require` Node's modules there. */
+/** Inside an application's ES module bundle, `require` cannot load Node's built-in modules either. */
 const builtinsWithoutRequire: Plugin = {
   name: 'builtins',
   setup(build) {
@@ -71,7 +76,7 @@ function awsModules(): Record<string, string> {
 
 const dist = resolve(repositoryRoot, process.argv[2] ?? 'dist');
 
-/** The bundler is a tool of development; without it the sources run as they are. */
+/** The bundler is a development dependency. Without it, Millrace runs from source. */
 async function loadBundler(): Promise<typeof import('esbuild') | null> {
   try {
     return await import('esbuild');
@@ -111,7 +116,7 @@ if (bundler !== null) {
     external: packagesBesideBundle,
     alias: awsModules(),
     sourcemap: false,
-    // Their texts are in one file.
+    // The licence texts are collected in a separate file.
     legalComments: 'none',
     metafile: true,
     logLevel: 'warning',
@@ -119,12 +124,12 @@ if (bundler !== null) {
   const modules = { ...common, format: 'esm', banner: { js: requireOfPackages } } satisfies BuildOptions;
   const builds = await Promise.all([
     bundler.build({ ...modules, entryPoints: entries }),
-    // Shared files lie as deep as the entries, so paths from `import.meta` lead to the same places.
+    // Shared chunks are at the same depth as the entries, so paths relative to `import.meta` still resolve.
     bundler.build({ ...modules, entryPoints: sharingEntries, splitting: true, chunkNames: 'cli/[name]-[hash]' }),
   ]);
   const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs));
-  // Jest loads packages with a `require` of its own, which knows no ES modules. The node for tests is a script, because
-  // V8 keeps the bytecode of a script that has run (workers/cached-embedded.ts).
+  // Jest loads packages with its own `require`, which does not support ES modules. The embedded node is a script
+  // because V8 can cache a script's bytecode after it has run (workers/cached-embedded.ts).
   const commonJs = {
     ...common,
     format: 'cjs',

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { repositoryRoot } from './source-files.ts';
 
-/** Everything but the tests: types (whole tree, and the pure folders apart), lint, dead code, generated files. */
+/** Runs all checks except tests: types (the whole tree, then the pure folders), lint, dead code and generated files. */
 const steps: readonly (readonly [string, readonly string[]])[] = [
-  // Not in git, so it is written here and not compared.
+  // The codecs are not in git, so they are generated here rather than compared.
   ['node', ['tools/generate/main.ts']],
   ['tsc', ['-p', 'tsconfig.json']],
   ['tsc', ['-p', 'tsconfig.pure.json']],

@@ -1,9 +1,9 @@
 import { importsOf, layerOf, readSource } from './source-files.ts';
 
 export interface LayerTable {
-  /** Folders that know no Node, no wall clock and no chance. */
+  /** Folders that may not use Node's APIs, the wall clock or randomness. */
   readonly pure: readonly string[];
-  /** Folders whose files import each other without a cycle. */
+  /** Folders that may not contain import cycles. */
   readonly acyclic: readonly string[];
   /** Folder → folders and single files that it may import; `engine/*` stands for all of the engine. */
   readonly mayImport: Readonly<Record<string, readonly string[]>>;

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from './source-files.ts';
 
-/** Licences that allow everybody to pass Millrace on under its own licence. */
+/** Licences that allow Millrace to be redistributed under its own licence. */
 const permissive = new Set(['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT']);
 
 /** A package may have several licences, all of which apply. */
@@ -17,11 +17,11 @@ function isPermissive(license: string): boolean {
 interface LockedPackage {
   readonly license?: string;
   readonly dev?: boolean;
-  /** A compiled part for one platform, of a package that is listed too. */
+  /** Marks a platform-specific binary of a package that is also listed. */
   readonly optional?: boolean;
 }
 
-/** A line for each licence of the packages that are installed with Millrace, and the packages that need a closer look. */
+/** Returns one line per licence among Millrace's dependencies, and the packages that need review. */
 export function listLicences(lock: { readonly packages: Readonly<Record<string, LockedPackage>> }): {
   readonly lines: readonly string[];
   readonly refused: readonly string[];
@@ -38,7 +38,7 @@ export function listLicences(lock: { readonly packages: Readonly<Record<string, 
   return { lines, refused };
 }
 
-/** The licence texts of the packages that these modules belong to, as the packages ask of everybody who passes them on. */
+/** Returns the licence texts of these modules' packages, which must accompany any redistribution. */
 export function licenceTexts(modules: Iterable<string>): string {
   const packages = new Map<string, string[]>();
   for (const module of modules) {
@@ -52,7 +52,7 @@ export function licenceTexts(modules: Iterable<string>): string {
     const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: directory }).sort();
     const text = file === undefined ? licencesInModules(directory, files) : readFileSync(join(directory, file), 'utf8');
     const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
-    // The text of this licence names no holder, and Millrace comes with it. Some of AWS's packages leave it out.
+    // Some AWS packages omit this licence's text. It names no copyright holder, and Millrace already ships it.
     if (text === '' && license === 'Apache-2.0') return `${name} ${version}\n\nApache License 2.0: see LICENSE.\n`;
     if (text === '') throw new Error(`${path} has no licence file, so it can't be bundled`);
     return `${name} ${version}\n\n${text.trim()}\n`;
@@ -60,7 +60,7 @@ export function licenceTexts(modules: Iterable<string>): string {
   return `Millrace contains these packages.\n\n${texts.join(`\n${'-'.repeat(80)}\n\n`)}`;
 }
 
-/** Some packages have their licences only in the comments that their modules begin with. */
+/** Some packages only state their licence in the header comments of their modules. */
 function licencesInModules(directory: string, files: readonly string[]): string {
   const comments = files.map((file) => /^(?:\/\/.*\n)+/.exec(readFileSync(join(directory, file), 'utf8'))?.[0] ?? '');
   const licences = new Set(comments.filter((comment) => /copyright/i.test(comment)));

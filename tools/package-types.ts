@@ -1,4 +1,4 @@
-/** The types that other programs see of the package: the declarations of its entries. */
+/** Generates the package's public type declarations from its entry points. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ const entries = Object.keys(packageEntries);
 const options = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--noCheck', '--skipLibCheck'];
 const language = ['--module', 'nodenext', '--target', 'esnext', '--types', 'node', '--allowImportingTsExtensions'];
 
-/** Endings of declarations, and those that they import each other by: for ES modules, and for `require`. */
+/** The file extension of declarations and of their imports, for ES modules and for CommonJS. */
 const endings = [
   ['.d.ts', '.js'],
   ['.d.cts', '.cjs'],

@@ -1,13 +1,13 @@
 /**
- * package.json as it is packed: without what only a checkout needs, and without the packages that are bundled into
- * dist/. `npm pack` runs this file before and after; the second run puts the whole one back.
+ * Prepares package.json for packing, by removing development-only fields and the dependencies that are bundled into
+ * dist/. `npm pack` runs this file before and after packing, and the second run restores the original.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BundleName, bundles, isBundled } from '../bin/source-stamp.js';
 import { repositoryRoot } from './source-files.ts';
 
-/** Packages that are not bundled, because they find files of their own beside them: threads' entries, and natives. */
+/** Packages that cannot be bundled, because they load worker entry points or native addons by relative path. */
 export const packagesBesideBundle = ['snappy', 'lz4-napi', '@mongodb-js/zstd', 'piscina'];
 
 const ofCheckouts = ['scripts', 'devDependencies', 'overrides', 'allowScripts'];
@@ -21,7 +21,7 @@ export function packedManifest(whole: string): string {
   return `${JSON.stringify(manifest, null, 2)}\n`;
 }
 
-/** A package has no sources, so without dist/ nobody could start it. */
+/** The package contains no sources, so it cannot run without dist/. */
 function refuseWithoutBundles(): void {
   const names = Object.keys(bundles) as BundleName[];
   if (names.every((name) => isBundled(repositoryRoot, name))) return;

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 
-/** Node shows the line of an error that ends a process, so lines must stay short. */
+/** Node prints the source line of an uncaught error, so lines must stay short. */
 const lineLimit = 160;
-/** The minifier always renames private methods, so it is given them as public ones, with this in place of the `#`. */
+/** The minifier always renames private methods, so they are disguised as public ones with this in place of the `#`. */
 const privateMark = '$private$';
 
 /**
- * Renames the parameters and local variables of a bundle. Functions and classes keep their names, for stack traces and
- * profiles. esbuild can only restore those at run time, with a call for each closure, so Vite's minifier renames.
- * The bundle must still have its whitespace: `async#name` would become one word.
+ * Shortens the parameters and local variables of a bundle. Functions and classes keep their names for stack traces and
+ * profiles. This uses Vite's minifier, because esbuild can only restore names at run time, with one call per closure.
+ * The bundle must still have its whitespace, or `async#name` would become one word.
  */
 export async function shortenLocalNames(path: string, esbuild: typeof import('esbuild')): Promise<void> {
   const { minify } = await import('vite');
@@ -21,7 +21,7 @@ export async function shortenLocalNames(path: string, esbuild: typeof import('es
     mangle: { toplevel: false, keepNames: true },
   });
   if (errors.length > 0) throw new Error(`${path} cannot be minified: ${errors[0]!.message}`);
-  // That minifier writes a single line.
+  // Vite's minifier emits a single line.
   const wrapped = await esbuild.transform(code.replaceAll(privateMark, '#'), {
     minifyWhitespace: true,
     minifySyntax: true,

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 export const repositoryRoot = fileURLToPath(new URL('..', import.meta.url));
 
-/** Paths, relative to the root, of all files that git knows or would add. */
+/** Lists all tracked files, and untracked files that are not ignored, relative to the root. */
 export function listFiles(): string[] {
   const output = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
     cwd: repositoryRoot,
@@ -28,7 +28,7 @@ export function layerOf(path: string): string {
 
 export interface Import {
   readonly specifier: string;
-  /** Path relative to the root when the import is one of ours. */
+  /** The path relative to the root, if the import refers to a file in this repository. */
   readonly target: string | undefined;
 }
 

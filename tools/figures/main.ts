@@ -1,4 +1,4 @@
-/** Writes the tables of the results page and the READMEs from results/. With --check, it only says if they are stale. */
+/** Writes the tables of the results page and the READMEs from results/. --check only reports whether they are stale. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPublished } from '../../bench/published/runs.ts';

@@ -1,12 +1,12 @@
 /** The rows of the results page. */
 
 export interface ResultRow {
-  /** One of the published runs, the start of a measurement's name in it, and a figure of that measurement. */
+  /** Selects a figure by its published run, the prefix of its measurement's name, and its own name. */
   readonly run: string;
   readonly measurement: string;
   readonly figure: string;
   readonly english: string;
-  /** Every comparison with Apache Kafka needs it, because the README shows whichever is worst. */
+  /** Every comparison with Apache Kafka needs a Chinese label, because the README shows whichever is worst. */
   readonly chinese: string;
   readonly isHeadline: boolean;
 }

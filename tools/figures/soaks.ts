@@ -1,4 +1,4 @@
-/** What the pages say of the soaks whose samples are in results/. */
+/** Renders the documentation of the soak tests whose samples are in results/. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { showSeconds } from '../../bench/progress.ts';
@@ -11,7 +11,7 @@ const soaks = [
   { file: 'simulated-day', what: 'Three simulated nodes', command: 'node test/simulation/day/main.ts' },
 ] as const;
 
-/** A line for each, with its chart. */
+/** Renders one line per soak test, with its chart. */
 export function renderSoaks(directory = join(repositoryRoot, 'results')): string {
   const lines = soaks.map(({ file, what, command }) => {
     const path = join(directory, `${file}.json`);

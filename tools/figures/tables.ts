@@ -59,7 +59,7 @@ function resultOf(row: ResultRow, reports: Reports): Result {
   return { row, values, judged: judged && isCold ? { ...judged, verdict: 'unclear' } : judged, warnings };
 }
 
-/** The later measurements of a run find the cluster warm. */
+/** Uses the first measurement's warm-up, because the cluster is already warm for the later ones. */
 function warmUpOf({ measurements }: BenchReport, name: string): number {
   return measurements.find(({ cluster }) => cluster === name)?.warmUp?.seconds ?? 0;
 }

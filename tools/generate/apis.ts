@@ -1,4 +1,4 @@
-/** docs/reference/apis.md from the tables of APIs. Run it to write the page; with --check it only tells whether that is needed. */
+/** Generates docs/reference/apis.md from the API tables. --check only reports whether the page is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Api, missingAuthorization } from '../../engine/broker/api.ts';

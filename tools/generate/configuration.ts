@@ -1,4 +1,4 @@
-/** docs/reference/configuration.md from the tables of keys. Run it to write the page; with --check it only tells whether that is needed. */
+/** Generates docs/reference/configuration.md from the config tables. --check only reports whether the page is stale. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTable } from '../../engine/metadata/config/definition-table.ts';

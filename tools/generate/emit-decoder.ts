@@ -53,7 +53,7 @@ export function versionCheck(model: Model, imports: Imports): string[] {
   return [`  if (!(v >= ${versions.lowest} && v <= ${versions.highest})) ${refuse}('${name}', v);`];
 }
 
-/** What stands for "compact" in a call: `f`, or a constant where it is the same in all versions. */
+/** Returns the `compact` argument of a call: `f`, or a constant if it is the same in all versions. */
 export function compactFlag(model: Model, struct: StructModel, field: Field): string {
   const range = field.flexible === undefined ? model.message.flexible : field.flexible;
   const flag = condition(range, struct.context);
@@ -83,7 +83,7 @@ function initialStruct(model: Model, name: string, imports: Imports): string {
   return `{ ${parts.join(', ')} }`;
 }
 
-/** Reads a field that is present, in the versions `context`. */
+/** Emits the read of a field that is present in the versions of `context`. */
 function readExpression(model: Model, field: Field, context: VersionRange, compact: string, imports: Imports): string {
   const nullable = condition(field.nullable, context);
   const plain = (): string => readOne(model, field, false, compact, imports);

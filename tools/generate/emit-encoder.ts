@@ -50,7 +50,7 @@ function emitField(model: Model, struct: StructModel, field: Field, compared: Se
   const context = intersect(field.versions, struct.context)!;
   const write = writeStatement(field, context, compactFlag(model, struct, field), imports);
   if (present === 'true') return [`  ${write}`];
-  // Braces, or an `if` inside would take the `else`.
+  // Without the braces, a nested `if` would capture the `else`.
   if (field.ignorable) return [`  if (${present}) { ${write} }`];
   return [`  if (${present}) { ${write} }`, `  else ${refuse()}`];
 }
@@ -64,7 +64,7 @@ function givenOrDefault(field: Field, imports: Imports): string {
   return `m.${field.name} ?? ${value.js}`;
 }
 
-/** Whether the message has something else than the default. */
+/** Emits a check for whether the field differs from its default. */
 function isSet(field: Field, compared: Set<string>): string {
   const name = `m.${field.name}`;
   const value = defaultOf(field);

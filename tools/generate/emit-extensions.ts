@@ -10,7 +10,7 @@ export function extensionsOf(message: Message, struct: string): Extension[] {
   return message.extensions.filter(({ owner }) => owner === struct);
 }
 
-/** `extensionsOfX` for each struct that has some, and the readers and writers of their structs. */
+/** Emits `extensionsOfX` for each struct with extensions, and the readers and writers of the extensions' structs. */
 export function emitExtensions(message: Message, imports: Imports): string {
   const tables = [...Map.groupBy(message.extensions, ({ owner }) => owner)].map(([owner, extensions]) => {
     return `\nconst extensionsOf${owner} = [\n${extensions.map((each) => emitRow(each, imports)).join('')}];\n`;
@@ -26,7 +26,7 @@ function emitRow(extension: Extension, imports: Imports): string {
   return `  { name: '${field.name}', tag: ${tag}, ${flags}, read: (r) => ${read}, write: (w, m) => { ${write} } },\n`;
 }
 
-/** The size of the tagged field gives the length of the outermost value, so that has no length of its own. */
+/** The outermost value has no length prefix, because the size of the tagged field already gives its length. */
 function outermost({ field, json }: Extension, imports: Imports): [read: string, write: string] {
   const use = (name: string): string => imports.use(extensionRuntime, name);
   if (json !== null) {

@@ -4,13 +4,13 @@ import { defaultOf } from './model.ts';
 import type { Field, Message, Schema } from './schema.ts';
 import { intersect } from './version-range.ts';
 
-/** What log files hold: everything but what only travels. */
+/** Returns the messages that can appear in log files: all except requests, responses and headers. */
 function shaped(schema: Schema): Message[] {
   const kinds = new Set(['request', 'response', 'header']);
   return schema.messages.filter(({ kind }) => !kinds.has(kind)).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** From the number of a record to its shape, by the same names as the tables of loaders. */
+/** Tables that map record types to shapes, named like the loader tables. */
 function shapeTables(schema: Schema): [string, Message[]][] {
   const known = new Set(shaped(schema));
   return [...loaderTables(schema)].flatMap(([table, messages]) =>
@@ -44,7 +44,7 @@ function fieldRows(message: Message, fields: readonly Field[]): string {
   return fields.flatMap((field) => fieldRow(message, field) ?? []).join(', ');
 }
 
-/** Name, type, first and last version, and for a tagged field its default, at which it is left out. */
+/** Emits a field's name, type and version range, and for a tagged field the default at which it is omitted. */
 function fieldRow(message: Message, field: Field): string | null {
   const versions = intersect(field.versions, message.versions);
   if (versions === null) return null;
@@ -53,7 +53,7 @@ function fieldRow(message: Message, field: Field): string | null {
   return `['${field.name}', '${type}', ${versions.lowest}, ${versions.highest}${tagged}]`;
 }
 
-/** Only a struct whose fields are all zero or empty by default has a default that the table can name. */
+/** The table can only express a struct's default if all its fields default to zero or empty. */
 function emptyOf(message: Message, field: Field): string {
   const { kind, js } = defaultOf(field);
   if (kind === 'null' || kind === 'value') return js;

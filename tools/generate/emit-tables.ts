@@ -2,7 +2,7 @@ import { banner } from './emit-code.ts';
 import { fileNameOf } from './file-name.ts';
 import type { Api, Message, Schema } from './schema.ts';
 
-/** The api table's data, as the api lines of the schemas have it. */
+/** Emits the API table's rows from the `api` lines of the schemas. */
 export function emitApiRows(schema: Schema): string {
   const rows = sortedApis(schema).map((api) => {
     const request = schema.messages.find((message) => message.kind === 'request' && message.key === api.key);
@@ -39,7 +39,7 @@ export function emitApiRowsDeclarations(schema: Schema): string {
   return `${banner}import type { ApiRowData } from '../api-table.ts';\n\nexport declare const apiKey: {\n${keys.join('')}};\nexport declare const apiRows: readonly ApiRowData[];\n`;
 }
 
-/** Which table of loaders a message goes to, by its kind or, for coordinators' records, its file. */
+/** Chooses a message's loader table by its kind or, for coordinator records, by its schema file. */
 function tableOf(message: Message): string | null {
   const coordinator = message.source.replace(/-records$/, '');
   switch (message.kind) {
@@ -60,7 +60,7 @@ function tableOf(message: Message): string | null {
   }
 }
 
-/** Messages that are found by their number, by the name of their table. */
+/** Groups the messages that are looked up by number, keyed by table name. */
 export function loaderTables(schema: Schema): Map<string, Message[]> {
   const tables = new Map<string, Message[]>();
   for (const message of schema.messages) {
@@ -88,7 +88,7 @@ export function emitLoadersDeclarations(schema: Schema): string {
   return `${banner}import type { CodecLoaders } from '../types.ts';\n\n${tables.map((table) => `export declare const ${table}: CodecLoaders;\n`).join('')}`;
 }
 
-/** The type of each API's request and response, by key: for callers that name an API and get its response typed. */
+/** Emits each API's request and response types by key, so that callers get typed responses. */
 export function emitApiMessages(schema: Schema): string {
   const messages = schema.messages.filter(({ kind }) => kind === 'request' || kind === 'response');
   const imports = messages.map(({ name }) => `import type { ${name} } from './${fileNameOf(name)}.js';\n`).sort();

@@ -2,25 +2,25 @@
 import { blocksOf, type Line } from './schema-line.ts';
 
 export interface Extension {
-  /** The struct or message that carries it. */
+  /** The struct or message that carries the extension. */
   readonly owner: string;
   readonly tag: number;
   readonly field: ExtensionField;
-  /** One sentence for the page of APIs. */
+  /** A one-sentence description for the API reference. */
   readonly about: string;
-  /** The private API that it belongs to; null if it extends the API that carries it. */
+  /** The private API that the extension belongs to, or null if it extends the API that carries it. */
   readonly privateApi: string | null;
-  /** Bytes after the known ones are ignored. */
+  /** Whether unknown trailing bytes are ignored. */
   readonly isExtensible: boolean;
   /** Malformed data is decoded as null. */
   readonly isLenient: boolean;
-  /** For the type `json`: the exported type, and the file in engine/protocol that has it and its shape. */
+  /** For the `json` type: the exported type, and the file in engine/protocol that defines it and its shape. */
   readonly json: { readonly type: string; readonly file: string } | null;
 }
 
 export interface ExtensionField {
   readonly name: string;
-  /** A primitive or the name of a struct; of the elements if `array`. */
+  /** A primitive or a struct name. For an array, this is the element type. */
   readonly type: string;
   readonly array: boolean;
   readonly nullable: boolean;
@@ -86,7 +86,7 @@ function parseField(line: Line, body: readonly Line[]): ExtensionField {
   return { name, type, array, nullable, fields };
 }
 
-/** The fields that are structs, from `field` down. */
+/** Returns all struct fields in the tree rooted at `field`. */
 export function structsOf(field: ExtensionField): ExtensionField[] {
   return field.fields.length === 0 ? [] : [field, ...field.fields.flatMap(structsOf)];
 }

@@ -1,4 +1,4 @@
-/** The names of other modules that generated code uses, gathered while it is emitted. */
+/** Collects the imports that the generated code needs while it is emitted. */
 export class Imports {
   private readonly names = new Map<string, Set<string>>();
 

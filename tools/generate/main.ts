@@ -1,6 +1,6 @@
 /**
- * Writes engine/protocol/generated from engine/protocol/schemas. It is not in git: `npm ci` and `npm run build` run
- * this first, and so does a start from sources with newer schemas (bin/need-codecs.js).
+ * Generates engine/protocol/generated from engine/protocol/schemas. The output is not in git, so `npm ci` and `npm run
+ * build` run this first, as does starting from source after a schema change (bin/need-codecs.js).
  */
 import { utimesSync } from 'node:fs';
 import { generate, outputDirectory, readSchema, writeChanged } from './output.ts';

@@ -1,4 +1,4 @@
-/** docs/reference/metrics.md from the table of metrics. Run it to write the page; with --check it only tells whether that is needed. */
+/** Generates docs/reference/metrics.md from the metrics table. --check only reports whether the page is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { currentMetricDefinitions, type MetricDefinition } from '../../engine/metrics/catalog.ts';

@@ -1,7 +1,7 @@
 import type { Field, Message, Struct } from './schema.ts';
 import { contains, hull, intersect, type VersionRange } from './version-range.ts';
 
-/** A message with what both emitters need to know about it worked out. */
+/** A message with the derived information that both emitters need. */
 export interface Model {
   readonly message: Message;
   /** The message itself first (named as the message), then its structs in order of use. */
@@ -14,9 +14,9 @@ export interface Model {
 export interface StructModel {
   readonly name: string;
   readonly fields: Field[];
-  /** The versions in which it can occur. */
+  /** The versions in which the struct can occur. */
   readonly context: VersionRange;
-  /** Fewest bytes that one takes in any of those versions. */
+  /** The struct's minimum encoded size across those versions. */
   readonly minBytes: number;
 }
 
@@ -57,7 +57,7 @@ function checkTags(message: Message, name: string, fields: Field[], context: Ver
   });
 }
 
-/** Fewest bytes of the struct in any version of `context`; at least 1, or arrays of it could not be bounded. */
+/** The struct's minimum size in any version of `context`. It is at least 1, so that array lengths can be bounded. */
 function minBytesOver(message: Message, fields: Field[], context: VersionRange): number {
   let min = Number.POSITIVE_INFINITY;
   for (let v = context.lowest; v <= context.highest; v++) min = Math.min(min, structBytes(message, fields, v));
@@ -96,21 +96,21 @@ function isCompact(message: Message, field: Field, version: number): boolean {
   return contains(field.flexible === undefined ? message.flexible : field.flexible, version);
 }
 
-/** Fewest bytes of one element of an array field. */
+/** The minimum size of one element of an array field. */
 export function elementBytes(model: Model, field: Field): number {
   const bytes = field.struct ? model.structOf.get(field.type)!.minBytes : (fixedBytes[field.type] ?? 1);
   if (bytes === 0) throw new Error(`${model.message.name}: elements of ${field.name} may take no bytes`);
   return bytes;
 }
 
-/** The field's fields that are tagged, in order of their tags. */
+/** The struct's tagged fields, sorted by tag. */
 export function taggedFields(struct: StructModel): Field[] {
   return struct.fields.filter((field) => field.tag !== null).sort((a, b) => a.tag! - b.tag!);
 }
 
 export const zeroUuidText = 'AAAAAAAAAAAAAAAAAAAAAA';
 
-/** The JavaScript of a field's default; `none` names the shared empty values, `fresh` makes a new array or struct. */
+/** Returns the kind of a field's default and its JavaScript expression. */
 export function defaultOf(field: Field): {
   readonly kind: 'null' | 'list' | 'bytes' | 'struct' | 'value';
   readonly js: string;

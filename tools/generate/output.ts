@@ -47,9 +47,8 @@ export function generate(schema: Schema): Map<string, string> {
 }
 
 /**
- * Writes those of `files` that differ from what the directory has, and removes what belongs to no schema; returns how
- * many files that were. The others keep their times, so dist/ stays fresh. Nodes that start at the same time may do the
- * same, so each file appears whole.
+ * Writes the files that have changed, removes obsolete ones, and returns how many were affected. Unchanged files keep
+ * their timestamps, so dist/ stays fresh. Writes are atomic, because several starting nodes may do this at once.
  */
 export function writeChanged(files: ReadonlyMap<string, string>, directory: string): number {
   mkdirSync(directory, { recursive: true });

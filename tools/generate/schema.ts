@@ -2,7 +2,7 @@ import { type Extension, parseExtension } from './extension.ts';
 import { blocksOf, type Line, parseLine } from './schema-line.ts';
 import { parseVersions, type VersionRange } from './version-range.ts';
 
-/** What engine/protocol/schemas/README.md describes. */
+/** The parsed schemas, whose format is described in engine/protocol/schemas/README.md. */
 export interface Schema {
   readonly apis: Api[];
   readonly messages: Message[];
@@ -13,7 +13,7 @@ export interface Api {
   readonly name: string;
   readonly listeners: string[];
   readonly stable: VersionRange;
-  /** What a broker returns to ApiVersions; null where it does not name the api. */
+  /** The versions that a broker advertises in ApiVersions, or null if it omits the API. */
   readonly advertised: VersionRange | null;
   readonly withTelemetryReceiver: boolean;
   readonly clusterAction: boolean;
@@ -34,15 +34,15 @@ export type MessageKind = (typeof messageKinds)[number];
 
 export interface Message {
   readonly kind: MessageKind;
-  /** Name of the schema file without its folders and ending. */
+  /** The schema file's name, without its directory or extension. */
   readonly source: string;
-  /** The api key of a request or response, the type number of a record. */
+  /** The API key of a request or response, or the type number of a record. */
   readonly key: number | null;
   readonly name: string;
   readonly versions: VersionRange;
   readonly flexible: VersionRange | null;
   readonly fields: Field[];
-  /** Every struct of the message by its name, those that are written in place included. */
+  /** All structs of the message by name, including inline ones. */
   readonly structs: Map<string, Struct>;
   /** Millrace's own tagged fields. `fields` and `structs` hold only what Apache Kafka has. */
   readonly extensions: Extension[];
@@ -70,18 +70,18 @@ export const primitives = [
 
 export interface Field {
   readonly name: string;
-  /** A primitive or the name of a struct; of the elements where `array`. */
+  /** A primitive or a struct name. For an array, this is the element type. */
   readonly type: string;
   readonly array: boolean;
   readonly struct: boolean;
   readonly versions: VersionRange;
   readonly nullable: VersionRange | null;
   readonly tag: number | null;
-  /** Versions in which this field has compact form, where they are not the message's; undefined otherwise. */
+  /** The versions in which this field is compact, or undefined if they are the message's flexible versions. */
   readonly flexible: VersionRange | null | undefined;
   readonly key: boolean;
   readonly ignorable: boolean;
-  /** As written: null, true, a number, or a string in JSON form. Undefined: the type's own. */
+  /** The default as written: null, true, a number or a JSON string. If undefined, the type's default applies. */
   readonly default: string | undefined;
 }
 

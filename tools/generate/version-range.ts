@@ -4,7 +4,7 @@ export interface VersionRange {
   readonly highest: number;
 }
 
-/** `none`, `3`, `3+` or `3-7`; null is none. */
+/** Parses `none`, `3`, `3+` or `3-7`. Returns null for `none`. */
 export function parseVersions(text: string): VersionRange | null {
   if (text === 'none') return null;
   const match = /^(\d+)(\+|-(\d+))?$/.exec(text);
@@ -38,7 +38,7 @@ export function contains(range: VersionRange | null, version: number): boolean {
   return range !== null && version >= range.lowest && version <= range.highest;
 }
 
-/** A JavaScript condition on `v`, which is known to lie in `context`, for being in `range`. */
+/** Emits a JavaScript condition that tests whether `v` is in `range`, given that it is in `context`. */
 export function condition(range: VersionRange | null, context: VersionRange): string {
   const common = intersect(range, context);
   if (common === null) return 'false';

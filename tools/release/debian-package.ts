@@ -1,4 +1,4 @@
-/** The package for Debian and Ubuntu: an installation in /usr/lib/millrace, and the files of the folder debian. */
+/** Builds the Debian and Ubuntu package: an installation in /usr/lib/millrace, plus the files in the debian folder. */
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -5,9 +5,9 @@ import { runProgram } from './run-program.ts';
 import { manifest } from './target-packages.ts';
 
 export interface ImageOptions {
-  /** A folder of its own for Buildah's images, so that those of the user stay as they are. */
+  /** A separate storage folder for Buildah, so that the user's images are not affected. */
   readonly storage: string;
-  /** Takes the place of the stages that build from the sources. */
+  /** A prebuilt installation that replaces the stages that build from source. */
   readonly installation?: string;
   /** The Dockerfile's arguments, for example other base images. */
   readonly buildArguments: Readonly<Record<string, string>>;

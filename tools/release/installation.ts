@@ -1,6 +1,6 @@
 /**
- * An installation is a folder with all that a node and the commands need, Node included. The image, the Debian package
- * and the single file are made of it. The Dockerfile runs this file: installation.ts FOLDER
+ * An installation is a folder with everything that a node and the commands need, including Node. The image, the Debian
+ * package and the single executable are built from it. The Dockerfile runs this file: installation.ts FOLDER
  */
 import {
   chmodSync,
@@ -25,7 +25,7 @@ import { ownCpu, type Processor, type TargetPackages, targetPackages } from './t
 /** Where bin/run-node.sh looks for Node first. */
 export const nodeInInstallation = 'node_modules/.bin/node';
 
-/** @param dist what tools/bundle.ts has made of the present sources. */
+/** @param dist the output of tools/bundle.ts for the current sources. */
 export function makeInstallation(folder: string, processor: Processor, dist = join(repositoryRoot, 'dist')): void {
   if (!existsSync(dist)) throw new Error('there is no installation without dist/: type `npm ci` first');
   const scratch = mkdtempSync(join(tmpdir(), 'millrace-packages-'));
@@ -39,7 +39,7 @@ export function makeInstallation(folder: string, processor: Processor, dist = jo
 function fill(folder: string, processor: Processor, dist: string, { root, node }: TargetPackages): void {
   const natives = `native-bindings/prebuilt/linux-${processor}-glibc/*`;
   copyFiles(repositoryRoot, folder, ['LICENSE', 'bin/*.{js,sh}', 'bin/millrace', natives], ['bin/check-node.sh']);
-  // Brokers for tests are in the npm package only.
+  // Embedded brokers only ship in the npm package.
   copyFiles(dist, join(folder, 'dist'), ['**'], ['embed', 'workers/*embedded.cjs', '**/stamp']);
   const packages = packagesWithTheirs(packagesBesideBundle, root, processor);
   for (const path of packages) {
@@ -53,7 +53,7 @@ function fill(folder: string, processor: Processor, dist: string, { root, node }
   openFolders(folder);
 }
 
-/** The paths of these packages and of all that they need on this architecture. */
+/** Returns the paths of these packages and their transitive dependencies on this architecture. */
 function packagesWithTheirs(names: readonly string[], root: string, processor: Processor): string[] {
   const paths = new Set(names.map((name) => `node_modules/${name}`));
   for (const path of paths) {
@@ -93,7 +93,7 @@ export function writeFileIn(folder: string, path: string, content: string | Buff
   chmodSync(join(folder, path), mode);
 }
 
-/** Lets everybody enter the folder and all below it, whatever the umask was. */
+/** Makes the folder and its subfolders accessible to all users, regardless of the umask. */
 export function openFolders(folder: string): void {
   for (const path of globSync(['**', '**/.bin'], { cwd: folder, withFileTypes: true })) {
     if (path.isDirectory()) chmodSync(join(path.parentPath, path.name), 0o755);

@@ -1,8 +1,8 @@
 /**
- * `npm run release`: makes the files of a release in `release/` from a clean checkout, and says what to type next. The
- * version is package.json's; its part of CHANGELOG.md becomes the notes. It uploads nothing.
+ * `npm run release`: builds the release artifacts in `release/` from a clean checkout, and prints the next commands to
+ * run. The version comes from package.json, and its section of CHANGELOG.md becomes the notes. Nothing is uploaded.
  *
- * `-- --system-image NAME` names another Debian for the image, and `-- --without-image` needs no Buildah.
+ * `-- --system-image NAME` selects another Debian base image. With `-- --without-image`, Buildah is not needed.
  */
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ function release(scratch: string): void {
 
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
-  // This also bundles the sources into dist/, which all other files are made of.
+  // This also bundles the sources into dist/, from which all other artifacts are built.
   runProgram('npm', ['pack', '--silent', '--pack-destination', folder]);
   for (const processor of Object.keys(processors) as Processor[]) makeFilesFor(processor, join(scratch, processor));
   if (!isWithoutImage) makeImageFile(scratch, systemImage);
@@ -83,7 +83,7 @@ function makeFilesFor(processor: Processor, installation: string): void {
   makeDebianPackage(installation, file, { processor, maintainer });
 }
 
-/** The Dockerfile runs programs of the image, so it is built for this machine's architecture only. */
+/** The Dockerfile runs programs inside the image, so it is only built for this machine's architecture. */
 function makeImageFile(scratch: string, systemImage: string | undefined): void {
   const processor = ownCpu();
   say(`Making the image for ${processor} …`);

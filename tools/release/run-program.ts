@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { repositoryRoot } from '../source-files.ts';
 
-/** Returns what the program printed on standard output. Throws, with all that it printed, if it fails. */
+/** Returns the program's standard output. If the program fails, throws an error with all its output. */
 export function runProgram(program: string, parameters: readonly string[], cwd = repositoryRoot): string {
   const { status, stdout, stderr, error } = spawnSync(program, parameters, {
     cwd,

@@ -1,4 +1,4 @@
-/** The list of what an installation contains, in the format CycloneDX. */
+/** An installation's software bill of materials, in CycloneDX format. */
 import { readSource } from '../source-files.ts';
 import { manifest } from './target-packages.ts';
 

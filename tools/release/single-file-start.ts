@@ -1,6 +1,6 @@
 /**
- * What the single file runs first. Threads and native code are loaded from files, so it unpacks its installation into
- * the user's cache, and then acts as that installation's Node.
+ * The entry point of the single executable. Threads and native code must be loaded from files, so it unpacks its
+ * installation into the user's cache, and then acts as that installation's Node.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs';
@@ -18,14 +18,14 @@ const given = process.argv.slice(2);
 // Millrace starts its other processes as `node SCRIPT`, with a script that is unpacked already.
 const isScript = given[0]?.includes(`/${BUILD_NAME}/`) && given[0].endsWith('.js');
 const [script, ...words] = isScript ? given : commandLine(unpacked());
-// `millrace stop` and `millrace doctor` know a node by its line in the list of processes.
+// `millrace stop` and `millrace doctor` recognize a node by its command line in the process list.
 if (script.endsWith('/bin/millrace.js') && commandOf(words) === null && process.argv0 !== 'node') {
   process.execve!(process.execPath, ['node', script, ...words], process.env);
 }
 process.argv.splice(1, process.argv.length, script, ...words);
 runMain(script);
 
-/** A command of Apache Kafka is named by the first word, or by the name of a link to this file. */
+/** An Apache Kafka command is selected by the first argument, or by the name of a link to this executable. */
 function commandLine(folder: string): string[] {
   const commandIn = (word = '') => KAFKA_COMMANDS.find((name) => word === name || word === `${name}.sh`);
   const linked = commandIn(basename(process.argv0));
@@ -35,12 +35,12 @@ function commandLine(folder: string): string[] {
   if (name === undefined) return [millrace, ...given];
   if (name !== 'kafka-server-start') return [command, name, ...rest];
   if (rest.includes('--version')) return [command, 'kafka-topics', '--version'];
-  // Without a file, the daemon's command prints the usage of both.
+  // Without a properties file, the daemon command prints the usage for both forms.
   if (rest.length === 0 || rest[0] === '-daemon') return [command, 'kafka-server-daemon', ...rest.slice(1)];
   return [millrace, 'start', ...rest];
 }
 
-/** The folder of the installation. Files that are missing or damaged there are written again. */
+/** Returns the installation's folder, after restoring any missing or corrupt files. */
 function unpacked(): string {
   try {
     const { MILLRACE_UNPACK_DIR, XDG_CACHE_HOME } = process.env;

@@ -1,4 +1,4 @@
-/** Millrace as one program that needs no Node: an installation's Node, with its other files inside. */
+/** Builds Millrace as a single executable: an installation's Node binary with all the other files embedded. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { runProgram } from './run-program.ts';
 import { manifest } from './target-packages.ts';
 
 export function makeSingleFile(installation: string, output: string): void {
-  // The scripts need a Node, and single-file-start.ts does their work.
+  // Omit the shell scripts, which need a separate Node. single-file-start.ts replaces them.
   const paths = filesIn(installation, ['**'], ['bin/*.sh', 'bin/millrace']);
   const digest = createHash('sha256');
   for (const path of paths) digest.update(`${path}\0`).update(readFileSync(join(installation, path)));
@@ -37,7 +37,7 @@ export function makeSingleFile(installation: string, output: string): void {
       assets: Object.fromEntries(paths.map((path) => [path, join(installation, path)])),
     };
     writeFileSync(join(scratch, 'settings.json'), JSON.stringify(settings));
-    // It must be the same release of Node as that of the installation, which may be for another architecture.
+    // This Node must have the same version as the installation's, which may be for another architecture.
     runProgram(join(repositoryRoot, nodeInInstallation), ['--build-sea', 'settings.json'], scratch);
   } finally {
     rmSync(scratch, { recursive: true });

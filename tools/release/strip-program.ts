@@ -7,8 +7,8 @@ const isLoadedFlag = 2;
 const noBits = 8;
 
 /**
- * The program without the sections that are never loaded: symbols and data for debuggers, a fifth of Node. `strip` does
- * the same, but only for the architecture that it was installed for.
+ * Removes the sections that are never loaded: symbols and debug data, which make up a fifth of Node. `strip` does the
+ * same, but only for the architecture that it was installed for.
  */
 export function stripProgram(program: Buffer): Buffer {
   if (program.toString('latin1', 0, magic.length) !== magic) throw new Error('this is no 64-bit ELF program');
@@ -20,7 +20,7 @@ export function stripProgram(program: Buffer): Buffer {
   const startOf = (header: Buffer): number => header.readUIntLE(section.at, 6);
   const endOf = (header: Buffer): number =>
     startOf(header) + (header.readUInt32LE(section.type) === noBits ? 0 : header.readUIntLE(section.bytes, 6));
-  // Sections name each other by number, so only the end of the table is cut off.
+  // Sections refer to each other by index, so only the end of the table is removed.
   const kept = headers.slice(0, headers.findLastIndex((header) => header[section.flags] & isLoadedFlag) + 1);
   const loadedBytes = Math.max(...kept.map(endOf));
   const namesHeader = headers[program.readUInt16LE(elf.namesIndex)];

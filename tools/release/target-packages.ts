@@ -1,10 +1,10 @@
-/** Node and the npm packages with compiled code, for each architecture that a release is for. */
+/** Provides Node and the native npm packages for each target architecture. */
 import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { runProgram } from './run-program.ts';
 
-/** Node's names for the architectures, and those of Debian and of images. All are for Linux with glibc. */
+/** Maps Node's architecture names to those of Debian and container images. All targets are Linux with glibc. */
 export const processors = { x64: 'amd64', arm64: 'arm64' } as const;
 export type Processor = keyof typeof processors;
 
@@ -27,7 +27,7 @@ export interface TargetPackages {
   readonly node: string;
 }
 
-/** Those of the checkout if they fit. npm installs others into `scratch`, in the versions of the lock file. */
+/** Uses the checkout's packages if they match. Otherwise, npm installs the locked versions into `scratch`. */
 export function targetPackages(processor: Processor, scratch: string): TargetPackages {
   const name = `node-linux-${processor}`;
   const own = join(repositoryRoot, 'node_modules/node/node_modules', name);
@@ -37,7 +37,7 @@ export function targetPackages(processor: Processor, scratch: string): TargetPac
   for (const file of ['package.json', 'package-lock.json']) cpSync(join(repositoryRoot, file), join(root, file));
   const flags = ['--os=linux', `--cpu=${processor}`, '--libc=glibc', '--ignore-scripts', '--no-audit', '--no-fund'];
   runProgram('npm', ['ci', '--omit=dev', ...flags], root);
-  // Without --force, npm refuses a package that is named and is for another architecture.
+  // Without --force, npm refuses to install an explicitly named package for another architecture.
   runProgram('npm', ['install', '--force', '--prefix', ofNode, ...flags, `${name}@${manifest.devDependencies.node}`]);
   return { root, node: join(ofNode, 'node_modules', name) };
 }

@@ -1,4 +1,4 @@
-/** The public surface of this checkout, one name a line. */
+/** Lists the public surface of this checkout, one name per line. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
@@ -53,7 +53,7 @@ function commandLines(command: Command, path: string): string[] {
   return [`command ${path}`, ...flags.map((flag) => `flag ${path} ${flag}`), ...below];
 }
 
-/** Apache Kafka's commands, with the flags that their help names, and the exit status of the help. */
+/** Lists the Apache Kafka commands, the flags in their help text, and the exit status of printing that help. */
 async function scriptLines(): Promise<string[]> {
   const modules = new Set(readdirSync(join(repositoryRoot, 'cli/kafka')));
   const scripts = readdirSync(join(repositoryRoot, 'bin')).filter((name) => /^kafka-.*\.sh$/.test(name));
@@ -82,7 +82,7 @@ async function exportLines(): Promise<string[]> {
   return [...Object.keys(manifest.exports), ...names].map((name) => `export ${name}`);
 }
 
-/** A gateway describes its routes without asking its cluster. */
+/** A gateway can describe its routes without contacting its cluster. */
 async function routeLines(): Promise<string[]> {
   const cluster = { bootstrap: '127.0.0.1:0' };
   const ignore = (): void => {};

@@ -1,6 +1,6 @@
 /**
- * Fails if a name that a release had is gone: `node tools/surface/main.ts`. With `--record COMMIT` it writes the names
- * of this checkout as those of a release. The types of the exports are checked by tsc, in COMMIT/assignable.ts.
+ * `node tools/surface/main.ts` fails if a released name has been removed. `--record COMMIT` saves this checkout's names
+ * as that release's surface. tsc checks the exported types through COMMIT/assignable.ts.
  */
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

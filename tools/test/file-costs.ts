@@ -1,6 +1,6 @@
 /**
- * What files of tests cost, as `npm run test:all -- --record` measured it: those that take longest start first, and
- * `npm test` leaves out the costliest.
+ * The cost of each test file, as measured by `npm run test:all -- --record`. The longest files start first, and `npm
+ * test` omits the most expensive ones.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,11 +15,11 @@ export interface FileCost {
 export type FileCosts = ReadonlyMap<string, FileCost>;
 
 const path = join(import.meta.dirname, 'file-costs.json');
-/** Below this a unit test is not worth a line. */
+/** Unit tests that are faster than this are not listed. */
 const minWallSeconds = 2;
-/** A unit test without a line. */
+/** The assumed cost of an unlisted unit test. */
 const quickCost: FileCost = { wallSeconds: 0.6, cpuSeconds: 0.6 };
-/** Another new file: most start a node or two. */
+/** The assumed cost of any other unlisted file. Most of them start a node or two. */
 const newCost: FileCost = { wallSeconds: 8, cpuSeconds: 5 };
 
 export function readFileCosts(): FileCosts {
@@ -27,7 +27,7 @@ export function readFileCosts(): FileCosts {
   return new Map(Object.entries(rows).map(([file, [wallSeconds, cpuSeconds]]) => [file, { wallSeconds, cpuSeconds }]));
 }
 
-/** What the table says, or a guess for a file that it does not know. */
+/** Returns a file's recorded cost, or an estimate if it is not listed. */
 export function costOf(file: string, costs: FileCosts): FileCost {
   return costs.get(file) ?? (isUnitTest(file) ? quickCost : newCost);
 }
@@ -36,7 +36,7 @@ export function isUnitTest(file: string): boolean {
   return file.startsWith('test/unit/');
 }
 
-/** Writes down what a run showed. Rows of files that did not run stay, except of those that are gone. */
+/** Records the costs from a run. Files that did not run keep their entries, unless they were deleted. */
 export function writeFileCosts(outcomes: readonly Outcome[]): void {
   const costs = new Map<string, FileCost>(readFileCosts());
   for (const outcome of outcomes) costs.set(outcome.file, outcome);

@@ -1,13 +1,14 @@
 /**
- * `npm test`: the tests that need no program besides Node, in five minutes on two cores; `npm run test:all`: all tests,
- * or with `--rest` those that `npm test` leaves out. `npm test -- FILTER …`: all files whose paths contain one of the
- * filters; `npm test -- quick`: the unit tests that take about a minute together; `npm run test:long [-- FILTER …]`:
- * the long form of tests that have one.
+ * The test runner.
+ * - `npm test` runs tests that need only Node, within five minutes on two cores.
+ * - `npm run test:all` runs all tests, or with `--rest` those that `npm test` omits.
+ * - `npm test -- FILTER …` runs all files whose paths contain one of the filters.
+ * - `npm test -- quick` runs about a minute's worth of unit tests.
+ * - `npm run test:long [-- FILTER …]` runs the long form of the tests that have one.
  *
- * It ends with the totals, and after a run of many files names those that took longest. `--record` writes down what
- * each file cost, for the choice and order of later runs. With MILLRACE_REQUIRE_PEERS=1 a test that lacks Java or kcat
- * fails instead of being skipped. After a run without a filter, a few files that failed are run once more, alone. The
- * run fails even if they pass then.
+ * It prints the totals and, for large runs, the slowest files. `--record` saves each file's cost, which later runs use
+ * for selection and ordering. With MILLRACE_REQUIRE_PEERS=1, a missing Java or kcat fails a test instead of skipping
+ * it. If a few files fail in an unfiltered run, they are rerun alone, but the run fails even if they then pass.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -31,14 +32,14 @@ const { positionals: filters, values: flags } = parseArgs({
   },
 });
 const slowestNamed = 20;
-/** So many need no list of the slowest. */
+/** Runs with this few files do not list the slowest ones. */
 const fewFiles = 10;
-/** A unit test that takes more is not a quick one. */
+/** The maximum duration of a quick unit test. */
 const quickSeconds = 2;
 
 const costs = readFileCosts();
 const cores = availableParallelism();
-// Node keeps what it compiled, where `bin/millrace.js` has it kept, too: most of a short file's time went into that.
+// Share the compile cache of `bin/millrace.js`, because compilation dominates the time of a short test file.
 process.env.NODE_COMPILE_CACHE ??= join(tmpdir(), 'node-compile-cache');
 // No test may reach a cloud's metadata service; test/support/nodes/no-cloud-credentials.ts covers `node --test`.
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
@@ -53,7 +54,7 @@ function select(): string[] {
   return flags.long ? named.filter(hasLongForm) : named;
 }
 
-/** Says what a run without a filter takes and how long that lasts; returns the files. */
+/** Prints the selection and expected duration of an unfiltered run, and returns its files. */
 function announce(all: readonly string[], { short, needingPrograms, long }: Selection): readonly string[] {
   const chosen = flags.rest ? [...needingPrograms, ...long] : flags.all ? all : short;
   const minutes = expectedMinutes(chosen, costs, cores);
@@ -64,7 +65,7 @@ function announce(all: readonly string[], { short, needingPrograms, long }: Sele
   return chosen;
 }
 
-/** What `npm test` did not run. */
+/** Prints what `npm test` omitted. */
 function nameRest({ needingPrograms, long }: Selection): void {
   process.stdout.write(
     `\nLeft to \`npm run test:all\`: test files that need Java, kcat, Python, a browser or another program ` +
@@ -76,7 +77,7 @@ function hasLongForm(file: string): boolean {
   return readFileSync(join(repositoryRoot, file), 'utf8').includes('/support/nodes/run-length.ts');
 }
 
-/** Where the time of a long run went. */
+/** Prints the slowest files. */
 function nameSlowest(outcomes: readonly Outcome[]): void {
   const slowest = [...outcomes].sort((a, b) => b.wallSeconds - a.wallSeconds).slice(0, slowestNamed);
   const lines = slowest.map(({ file, wallSeconds, cpuSeconds }) => {

@@ -1,4 +1,4 @@
-/** What came of a file of tests, from the events of node:test's `run` for that file alone. */
+/** Derives a test file's outcome from the events that node:test's `run` emits for it. */
 import type { EventData } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 
@@ -10,13 +10,13 @@ export interface Outcome {
   readonly counts: Counts;
   /** Titles of the tests that failed, or the path of a file whose process failed. */
   readonly failures: readonly string[];
-  /** From the start of the file's process to its end. */
+  /** The lifetime of the file's process. */
   readonly wallSeconds: number;
-  /** Of the file's process and of those that it started and saw end; 0 where the system does not tell. */
+  /** The CPU time of the file's process and its reaped children, or 0 if the system does not report it. */
   readonly cpuSeconds: number;
 }
 
-/** Events of the run around the file; those of its tests name the file. */
+/** Whether an event belongs to the enclosing run. Events of the tests themselves name their file. */
 export function isOfRun({ type, data }: TestEvent): boolean {
   return (type === 'test:summary' || type === 'test:diagnostic' || type === 'test:plan') && data.file === undefined;
 }

@@ -1,4 +1,4 @@
-/** Runs files of tests, each in a process of its own, and prints what they say: one file after the other. */
+/** Runs each test file in its own process, and prints their output one file at a time. */
 import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import { readFileSync } from 'node:fs';
@@ -13,15 +13,15 @@ import { isOfRun, type Outcome, readOutcome, unfinishedTests } from './outcome.t
 import type { Schedule } from './schedule.ts';
 
 /**
- * For a file that hangs: the longest take minutes of CPU time, and a busy machine gives a tenth of that. In CI the
- * machine does nothing else, and the run must end.
+ * The timeout for a hung file. The longest files need minutes of CPU time, and may get only a tenth of a core on a busy
+ * machine. CI has the machine to itself, and must finish in time.
  */
 const defaultDeadlineMs = process.env.CI === undefined ? 3_600_000 : 900_000;
 const ticksPerSecond = 100;
-/** A shorter pause of the running files is no reason to start another. */
+/** Another file only starts if the running files have been idle over this long a window. */
 const idleWindowMs = 1000;
 
-/** `run` does not return the process of a file. This has each until its pipes are closed. */
+/** `run` does not expose a file's process, so this set tracks each one until its pipes close. */
 const children = new Set<ChildProcess>();
 subscribe('child_process', (message) => {
   const child = (message as { readonly process: ChildProcess }).process;
@@ -97,12 +97,12 @@ function killFile(path: string, reason: string): void {
 let countedTicks = 0;
 
 /**
- * CPU time of the processes that have ended since the last call: Linux adds it up. It is asked when a file's process
- * has just ended, so it is that file's, with rare mistakes when two end at once.
+ * Returns the CPU time of the children that have exited since the last call, which Linux accumulates. It is called
+ * right after a file's process exits, so the time is only misattributed if two exit at once.
  */
 function cpuSecondsOfChildren(): number {
   if (process.platform !== 'linux') return 0;
-  // The name of the program, in brackets, may hold anything.
+  // The program name in parentheses may contain any character.
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');
   const ticks = Number(fields[13]) + Number(fields[14]);
   const since = ticks - countedTicks;

@@ -1,7 +1,7 @@
-/** Which file of tests starts next: as many run side by side as keep the cores busy, and not more. */
+/** Schedules test files, running just enough of them in parallel to keep the cores busy. */
 import type { FileCosts } from './file-costs.ts';
 
-/** So much of a core must be idle before one more file starts. */
+/** The fraction of a core that must be idle before another file starts. */
 const minIdleCores = 0.5;
 
 export class Schedule {
@@ -11,8 +11,8 @@ export class Schedule {
   private runningCount = 0;
 
   /**
-   * @param cores how many there are to keep busy
-   * @param maxConcurrent files that only wait still need memory, ports and a prompt response now and then
+   * @param cores the number of cores to keep busy
+   * @param maxConcurrent a cap, because even idle files need memory, ports and occasional prompt responses
    */
   constructor(files: readonly string[], costs: FileCosts, cores: number, maxConcurrent = 2 * cores) {
     this.cores = cores;
@@ -22,10 +22,10 @@ export class Schedule {
   }
 
   /**
-   * Takes the files that start now, the longest first: one for each core without a file, or else one more if the
-   * running ones mostly wait.
+   * Returns the files to start now, longest first: one for each free core, or one extra if the running files are mostly
+   * waiting.
    *
-   * @param idleCores how many were idle of late
+   * @param idleCores the number of cores that were recently idle
    */
   take(idleCores: number): readonly string[] {
     const wanted = Math.max(this.cores, this.runningCount + (idleCores >= minIdleCores ? 1 : 0));

@@ -1,19 +1,19 @@
 /**
- * After a full run, the few files that failed are run once more, alone. That tells a race from a test that always fails.
- * It is only a diagnosis: the first run decides the exit code.
+ * After a full run with few failures, the failed files are rerun alone to distinguish races from consistent failures.
+ * This is only for diagnosis: the first run decides the exit code.
  */
 import type { Counts, Outcome } from './outcome.ts';
 
-/** More files than this don't fail by chance. */
+/** If more files than this fail, the cause is not flakiness. */
 const maxFiles = 3;
 
-/** The files to run again; none where all is well, or too much is not. */
+/** Returns the files to rerun, or none if too many failed. */
 export function filesToRunAgain(outcomes: readonly Outcome[]): readonly string[] {
   const failed = outcomes.filter(({ failures }) => failures.length > 0).map(({ file }) => file);
   return failed.length <= maxFiles ? failed : [];
 }
 
-/** Totals in the form of node:test's own. */
+/** Formats the totals as node:test does. */
 export function totals(outcomes: readonly Outcome[]): string {
   const sum = (key: keyof Counts): number => outcomes.reduce((total, { counts }) => total + counts[key], 0);
   const [tests, pass, cancelled, skipped, todo] = (['tests', 'passed', 'cancelled', 'skipped', 'todo'] as const).map(

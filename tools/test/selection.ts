@@ -1,16 +1,16 @@
 /**
- * What `npm test` runs and what it leaves to `npm run test:all`. It takes the files that need no program besides Node,
- * the cheapest first, until five minutes on two cores are full.
+ * Divides the tests between `npm test` and `npm run test:all`. `npm test` gets the files that need only Node, cheapest
+ * first, up to a budget of five minutes on two cores.
  */
 import { globSync } from 'node:fs';
 import { importsOf, readSource, repositoryRoot } from '../source-files.ts';
 import { costOf, type FileCosts } from './file-costs.ts';
 
-/** A test that wants a program which may be missing says so through this file, directly or by way of a helper. */
+/** Tests that need an optional program import this file, directly or through a helper. */
 const wantOfPrograms = 'test/support/nodes/skip.ts';
-/** Starts Apache Kafka only for tests that ask for it, and these look for Java themselves. */
+/** This helper only starts Apache Kafka on request, and the tests that request it check for Java themselves. */
 const wantsOnRequest = 'test/support/nodes/cluster.ts';
-/** In the short run whatever they cost: a killed node, a cluster that loses its leader, and the simulator. */
+/** Always in the short run, regardless of cost: a killed node, a leader failover, and the simulator. */
 export const alwaysShort: ReadonlySet<string> = new Set([
   'test/crash/kill-nine.test.ts',
   'test/crash/quorum-failover.test.ts',
@@ -19,9 +19,9 @@ export const alwaysShort: ReadonlySet<string> = new Set([
 ]);
 const shortRunSeconds = 300;
 const shortRunCores = 2;
-/** Cores wait now and then: for the last files, and for files that wait themselves. */
+/** Cores are sometimes idle, at the end of a run and while tests are waiting. */
 const shareOfTimeUsed = 0.85;
-/** The table of costs comes from a quick machine; the short run stays short on one with two thirds of its speed. */
+/** The costs were measured on a fast machine. The short run must also fit on one with two thirds of its speed. */
 const slowerMachine = 1.5;
 
 export interface Selection {
@@ -49,7 +49,7 @@ export function selectFiles(files: readonly string[], needing: ReadonlySet<strin
   };
 }
 
-/** Files below `test` that import the one that skips for want of a program, directly or through others. */
+/** Returns the files under `test` that import the skip helper, directly or transitively. */
 export function filesNeedingPrograms(): ReadonlySet<string> {
   const importers = new Map<string, string[]>();
   for (const file of globSync('test/**/*.ts', { cwd: repositoryRoot })) {
@@ -63,7 +63,7 @@ export function filesNeedingPrograms(): ReadonlySet<string> {
   return found;
 }
 
-/** How many minutes the files take together, by the table of costs. */
+/** Estimates the files' total duration in minutes from their recorded costs. */
 export function expectedMinutes(files: readonly string[], costs: FileCosts, cores: number): number {
   const each = files.map((file) => costOf(file, costs));
   const cpuSeconds = each.reduce((sum, cost) => sum + cost.cpuSeconds, 0);

@@ -2,14 +2,14 @@ import { readLayerTable } from '../layers.ts';
 import { layerOf, listFiles, readSource } from '../source-files.ts';
 import { type Complaint, tidy } from './rules.ts';
 
-/** Sources that the rules hold for: ours, not the generated ones. */
+/** Lists the sources that the rules apply to, which excludes generated files. */
 export function tidyFiles(): string[] {
   return listFiles().filter(
     (path) => path.endsWith('.ts') && !path.includes('/generated/') && path !== 'tools/tidy/rules.ts',
   );
 }
 
-/** Complaints about the tree, less those in the list of exceptions, which may only shrink. */
+/** Returns the tree's rule violations, except those on the list of exceptions, which may only shrink. */
 export function tidyTree(): Complaint[] {
   const exceptions = JSON.parse(readSource('tools/tidy/exceptions.json')) as string[];
   const pure = new Set(readLayerTable().pure);

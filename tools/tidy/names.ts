@@ -1,12 +1,12 @@
 import { listFiles, readSource } from '../source-files.ts';
 
-/** A reader of one of these folders soon meets the others. */
+/** These folders are usually read together, so type names should be unique across them. */
 const neighbours = /^(?:bin|cli|client|embed|engine|faults|mirror|native-bindings|operations|workers)\/.*\.ts$/;
 const exported = /^export (?:declare )?(?:abstract )?(?:class|interface|type) (\w+)/gm;
 
 export const reasonsFile = 'tools/tidy/shared-names.json';
 
-/** Says which names several types or classes have. `reasons`: those that may, and why. */
+/** Reports names that several types or classes share. `reasons` lists the allowed duplicates and explains why. */
 export function sharedNames(
   paths: readonly string[],
   reasons: Readonly<Record<string, string>>,

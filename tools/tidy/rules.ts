@@ -1,10 +1,10 @@
-/** House rules that a machine can see. Each names what to write instead. */
+/** House rules that can be checked automatically. Each one suggests a replacement. */
 export interface Ban {
   readonly pattern: RegExp;
   readonly instead: string;
-  /** Where the rule holds: all sources, or the pure folders only. */
+  /** Whether the rule applies to all sources or only to the pure folders. */
   readonly scope: 'all' | 'pure';
-  /** Only files whose path matches. */
+  /** Restricts the rule to files whose path matches. */
   readonly paths?: RegExp;
 }
 
@@ -64,7 +64,7 @@ export function tidy(path: string, source: string, pure: boolean): Complaint[] {
   return complaints;
 }
 
-/** Functions and methods by indentation: from a line that opens a body to the first line that closes it at its depth. */
+/** Finds overlong functions and methods. A body ends at the first closing brace with the same indentation. */
 function longFunctions(path: string, lines: readonly string[]): Complaint[] {
   const complaints: Complaint[] = [];
   const opening =

@@ -29,18 +29,18 @@ import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surr
 
 export interface ReplicaNodeOptions {
   usableBytes(): number;
-  /** A replica of the first topic is damaged, and stays so while `isUnusable`. */
+  /** Reports that a replica of the first topic is damaged. It remains so while `isUnusable` returns true. */
   logLost(partition: number, isUnusable: () => boolean): void;
   readonly id: number;
   readonly shards: number;
   readonly clock: Clock;
   readonly network: FakeNetwork;
   readonly logger: MemoryLogger;
-  /** Its log directories. */
+  /** One disk per log directory. */
   readonly disks: readonly Disk[];
   readonly topics: readonly ModelTopic[];
   readonly topicConfigs: ReadonlyMap<string, string>;
-  /** Dynamic, of all brokers. */
+  /** Cluster-wide dynamic configs. */
   readonly brokerConfigs: ReadonlyMap<string, string>;
   readonly properties: ReadonlyMap<string, string>;
   readonly acls: readonly StandardAcl[];
@@ -75,7 +75,7 @@ class MortalClock implements Clock {
   }
 }
 
-/** The shards of one node and its columns, without threads: what it is told of metadata, others decide. */
+/** A node's shards and metadata columns, without threads. The caller supplies the metadata. */
 export class ReplicaNode {
   readonly id: number;
   readonly shards: Shard[] = [];
@@ -205,7 +205,7 @@ export class ReplicaNode {
     });
   }
 
-  /** Writes the rows and tells the shards, as the publisher does. */
+  /** Writes the rows and notifies the shards, as the publisher does. */
   publish(topics: readonly ModelTopic[], cluster: ClusterView, full = false): void {
     const rows = this.shards.map(() => ({
       lead: [] as number[],
@@ -249,7 +249,7 @@ export class ReplicaNode {
     this.#writer.reclaim(cluster.featuresEpoch);
   }
 
-  /** Writes the row of a partition; its shard is told later. */
+  /** Writes a partition's row without notifying its shard yet. */
   write(topic: string, index: number, state: PartitionState): void {
     const topicRow = this.#metadata.topics.findByNameString(topic);
     this.#writer.updatePartition(
@@ -267,13 +267,13 @@ export class ReplicaNode {
     return found;
   }
 
-  /** Opens nothing. */
+  /** Whether the replica is open. Checking does not open it. */
   isOpen(topic: string, index: number): boolean {
     const { topics } = this.#metadata;
     return this.#shardOf(topic, index).replicas.isLive(topics.partitionRow(topics.findByNameString(topic), index));
   }
 
-  /** Those whose logs lie in a directory. */
+  /** Returns the topic's partitions whose logs are in the given directory. */
   partitionsIn(topic: string, directory: number): number[] {
     const { topics, runtime } = this.#metadata;
     const topicRow = topics.findByNameString(topic);
@@ -281,7 +281,7 @@ export class ReplicaNode {
     return all.filter((index) => runtime.logDirectory(topics.partitionRow(topicRow, index)) === directory);
   }
 
-  /** Has a log moved to another directory; returns the error code when that has begun. */
+  /** Starts moving a log to another directory, and returns the error code without waiting for the move. */
   move(topic: string, index: number, directory: number): Promise<number> {
     const shard = this.#shardOf(topic, index);
     return new Promise((resolve) => alterLogDirectory(shard.replicas, topic, index, directory, resolve));
@@ -308,7 +308,7 @@ export class ReplicaNode {
     return this.#checkpoints.write();
   }
 
-  /** As SIGKILL: nothing of it runs any more; what it wrote is there. */
+  /** Simulates SIGKILL: the node stops running, but its writes remain. */
   kill(): void {
     this.#clock.isDead = true;
     this.#options.network.unplug(String(this.id));

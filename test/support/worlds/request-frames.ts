@@ -1,4 +1,4 @@
-/** Requests as they come over a connection: size, header and body. */
+/** Request frames in wire format: size, header and body. */
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
 import { encodeFetchRequest, type FetchRequest } from '#engine/protocol/generated/fetch-request.js';
 import { encodeProduceRequest, type ProduceRequest } from '#engine/protocol/generated/produce-request.js';

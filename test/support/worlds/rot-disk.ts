@@ -4,7 +4,7 @@ import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 /** May change the bytes that were read at `positionBytes` of the file `path`. */
 type Rot = (bytes: Uint8Array, path: string, positionBytes: number) => void;
 
-/** A disk whose reads may not give what was written. */
+/** A disk whose reads may return corrupt data. */
 export class RotDisk extends ForwardingDisk {
   readonly #rot: Rot;
 

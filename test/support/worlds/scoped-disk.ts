@@ -1,4 +1,4 @@
-/** A directory of another Disk as a Disk of its own: several log directories that lose power together. */
+/** Exposes a subdirectory of another Disk as a Disk, so that several log directories lose power together. */
 import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done } from '../../../engine/base/disk.ts';
 
 class ScopedFile implements DiskFile {
@@ -13,7 +13,9 @@ class ScopedFile implements DiskFile {
 
 export class ScopedDisk implements Disk {
   readonly root: string;
-  /** Every operation fails from now on, and the directory goes offline at the first that the engine takes to heart. */
+  /**
+   * Once set, every operation fails. The directory goes offline at the first failure that the engine treats as fatal.
+   */
   isBroken = false;
   readonly #inner: Disk;
   readonly #name: string;
@@ -42,7 +44,7 @@ export class ScopedDisk implements Disk {
     this.#failed();
   }
 
-  /** Whether the operation failed. */
+  /** Fails the operation if the disk is broken or offline, and returns whether it did. */
   #refuses(operation: string, path: string, done: Done<never>): boolean {
     if (!this.#isOffline && !this.isBroken) return false;
     done(new DiskError(this.#isOffline ? 'EOFFLINE' : 'EIO', operation, path), undefined as never);

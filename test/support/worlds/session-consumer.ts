@@ -16,11 +16,11 @@ import { clusterTopic, type ReplicaCluster } from './replica-cluster.ts';
 
 const version = 12;
 
-/** A consumer that fetches from one node of a `ReplicaCluster` without a pause, with a fetch session or without one. */
+/** A consumer that fetches continuously from one node of a `ReplicaCluster`, with or without a fetch session. */
 export class SessionConsumer {
   /** The assigned partitions and their positions. Tests may change them at any time. */
   readonly offsets = new Map<number, number>();
-  /** What the broker last said about each partition. */
+  /** The broker's latest response for each partition. */
   readonly latest = new Map<number, PartitionData>();
   /** The partitions that returned records, in order. */
   readonly served: number[] = [];

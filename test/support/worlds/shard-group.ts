@@ -24,15 +24,15 @@ export interface GroupTopic {
   readonly id: string;
   readonly partitions: number;
   readonly configs?: ReadonlyMap<string, string>;
-  /** Nodes that have replicas, all in sync; only the first is there, and leads. */
+  /** The replicas, which are all in sync. Only the first node actually runs, and it is the leader. */
   readonly replicas?: readonly number[];
-  /** Another node that leads. */
+  /** Makes a different node the leader. */
   readonly leader?: number;
 }
 
 /**
- * Several shards in one thread, over the same rings and arenas that threads share, on simulated disks and a stepped
- * clock: what crosses from one shard to another can be tested without threads, one turn after the other.
+ * Several shards in one thread, with the real rings and arenas, simulated disks and a stepped clock. This lets tests
+ * step through cross-shard communication one turn at a time.
  */
 export class ShardGroup {
   readonly shards: Shard[] = [];
@@ -89,7 +89,7 @@ export class ShardGroup {
     }
   }
 
-  /** Does the coordinator's part of a move, a turn later. */
+  /** Performs the coordinator's part of moving a connection, one turn later. */
   private relay(
     counts: SharedArrayBuffer,
     from: number,
@@ -110,7 +110,7 @@ export class ShardGroup {
     this.deferred.push(run);
   };
 
-  /** Takes what was deferred, once; whether there was any. */
+  /** Runs the deferred work once, and returns whether there was any. */
   turn(): boolean {
     const runs = this.deferred;
     this.deferred = [];
@@ -118,7 +118,7 @@ export class ShardGroup {
     return runs.length > 0;
   }
 
-  /** Takes turns, and lets promises and wake-ups come in between, until nothing is left to do. */
+  /** Runs turns, with promises and wake-ups in between, until nothing is left to do. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 3; idle++) {
       while (this.turn()) idle = 0;
@@ -154,7 +154,7 @@ function publish(topics: readonly GroupTopic[], shards: number): SharedMetadataW
 const offered = new Map<number, FakeClient>();
 let offerCount = 0;
 
-/** The client's end of a connection: what it sends lands as the kernel would let it land. */
+/** The client's end of a connection. It delivers bytes into the broker's receive buffer as the kernel would. */
 export class FakeClient implements Transport {
   readonly remoteAddress = '127.0.0.1';
   readonly remotePort = 1;
@@ -165,12 +165,12 @@ export class FakeClient implements Transport {
   isPaused = false;
   isNative = false;
   canMove = false;
-  /** Completions of writes are held back while this is set: a peer that does not read. */
+  /** While set, writes do not complete, which simulates a peer that does not read. */
   holdsWrites = false;
   private receiveBuffer!: Uint8Array;
   private received: Uint8Array[] = [];
   private held: (() => void)[] = [];
-  /** Of those that are held, what somebody waits for. */
+  /** The held writes whose completion is awaited. */
   private readonly awaited = new Set<unknown>();
   private queued = 0;
 
@@ -179,7 +179,7 @@ export class FakeClient implements Transport {
     return this.held.length;
   }
 
-  /** As Node's streams do: they are told where to put the next bytes long before these come. Native sockets ask then. */
+  /** Node's streams choose the next receive buffer long before data arrives. Native sockets choose it on arrival. */
   land(): void {
     if (!this.isNative) this.receiveBuffer = this.events.receiveBuffer();
   }
@@ -190,7 +190,7 @@ export class FakeClient implements Transport {
     assert.ok(taken === bytes.length || this.isDestroyed, 'the broker does not read');
   }
 
-  /** As `send`, up to where the broker stops reading or closes; returns how many bytes it took. */
+  /** Like `send`, but stops if the broker pauses or closes the connection. Returns the number of bytes delivered. */
   sendWhileRead(bytes: Uint8Array, pieceBytes: number): number {
     let at = 0;
     while (at < bytes.length && !this.isDestroyed && !this.isPaused) {
@@ -202,14 +202,14 @@ export class FakeClient implements Transport {
       this.land();
     }
     if (this.isNative && !this.isPaused && !this.isDestroyed) {
-      // It looks whether there is more.
+      // A native socket reads again to check for more data.
       this.events.receiveBuffer();
       this.events.idle?.();
     }
     return at;
   }
 
-  /** The responses that have come: frames without their size. */
+  /** Returns the response frames received so far, without their size prefixes. */
   respondsTo(): Uint8Array[] {
     const bytes = Buffer.concat(this.received);
     const frames: Uint8Array[] = [];
@@ -225,7 +225,7 @@ export class FakeClient implements Transport {
   }
 
   cork(): void {
-    // Every write is taken at once.
+    // Every write is accepted immediately.
   }
 
   uncork(): void {
@@ -270,7 +270,7 @@ export class FakeClient implements Transport {
     this.events.drained?.();
   }
 
-  /** The peer reads the oldest response, and no more. */
+  /** Lets the peer read only the oldest response. */
   readOne(): void {
     this.held.shift()?.();
   }

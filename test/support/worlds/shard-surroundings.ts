@@ -1,4 +1,4 @@
-/** What a shard has around it when there are no threads: the same for every test that runs shards on its own. */
+/** The common environment for tests that run shards without threads. */
 
 import { LogLevels } from '../../../engine/base/log-levels.ts';
 import { SchemaIds } from '../../../engine/base/schema-ids.ts';
@@ -31,7 +31,7 @@ import { controlCodec } from '../../../workers/control-codec.ts';
 
 const nodeConfig = parseBrokerConfig(new Map([...builtInProperties(), ['node.id', '1']])).values;
 
-/** Of a shard's start: what all shards of a node share. */
+/** The startup parameters that all shards of a node share. */
 export function sharedByShards(shards: number) {
   return {
     heapBudget: HeapBudget.allocate(shards),
@@ -50,7 +50,7 @@ export function sharedByShards(shards: number) {
   };
 }
 
-/** Of a shard's environment: what does not depend on the test. */
+/** The parts of a shard's environment that are the same in every test. */
 export function codecsOfShard() {
   return {
     checksum,
@@ -69,7 +69,7 @@ export function codecsOfShard() {
 export interface CoordinatorEnd {
   /** Runs a function in one of the next turns. */
   readonly defer: (run: () => void) => void;
-  /** A request that a shard passes on to the active controller. The message is the receiver's own. */
+  /** Forwards a shard's request to the active controller. The receiver owns the message. */
   readonly forward: (message: ForwardMessage, onResponse: (body: Uint8Array | null) => void) => void;
   readonly failed: (error: unknown) => void;
 }

@@ -1,4 +1,4 @@
-/** Whole shards in memory with a queue, its share coordinator and a group, on a clock that the test moves. */
+/** Complete in-memory shards with a queue topic, a share coordinator and a group, on a manual clock. */
 import assert from 'node:assert/strict';
 import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 import { configResourceType } from '#engine/metadata/config/codes.ts';
@@ -130,7 +130,7 @@ export class ShareWorld {
     return this.until((done) => client.summary({ groupId, topicId: queue.id, partition: 0 }, done));
   }
 
-  /** Gives partition 0 of a topic to a node: 1 is this one. */
+  /** Sets the leader of a topic's partition 0. The local node has ID 1. */
   lead(topic: string, leader: number, leaderEpoch: number): Promise<void> {
     const { topics } = this.columns;
     const row = topics.partitionRow(topics.findByNameString(topic), 0);
@@ -174,7 +174,7 @@ export class ShareWorld {
     });
   }
 
-  /** A batch, or the number of small records in one. */
+  /** Produces the given batch, or a batch with the given number of small records. */
   async produce(batch: number | Uint8Array, partition = 0): Promise<void> {
     const timestampMs = this.group.clock.wallMs();
     const records = typeof batch === 'number' ? testBatch({ count: batch, timestampMs }) : batch;
@@ -197,7 +197,7 @@ export class ShareWorld {
     return responses[0]!.partitions[0]!.progress ?? null;
   }
 
-  /** Lets time pass, and takes the responses that come of it. */
+  /** Advances the clock, and collects the resulting responses. */
   async pass(ms: number): Promise<void> {
     await this.group.settle();
     this.group.clock.advance(ms);
@@ -231,7 +231,7 @@ export class ShareWorld {
     };
   }
 
-  /** Takes turns until the shards have nothing to do. No time passes. */
+  /** Runs turns until the shards are idle, without advancing the clock. */
   private async turn(): Promise<void> {
     if (this.newCalls++ > 0) return;
     do {

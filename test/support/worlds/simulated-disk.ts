@@ -18,11 +18,11 @@ export type DiskOperationKind = Exclude<keyof Disk, 'root' | 'health' | 'isOnlin
 export interface DiskOperation {
   readonly kind: DiskOperationKind;
   readonly path: string;
-  /** Bytes to be written or read; 0 for others. */
+  /** The size of a read or write, or 0 for other operations. */
   readonly bytes: number;
 }
 
-/** How an operation is made to fail. Of a write, `writtenBytes` reach the file all the same. */
+/** An injected failure. A failed write still stores its first `writtenBytes`. */
 export interface Fault {
   readonly code: DiskErrorCode;
   readonly writtenBytes?: number;
@@ -31,23 +31,23 @@ export interface Fault {
 export interface SimulatedDiskOptions {
   readonly root?: string;
   readonly health?: Disk['health'];
-  /** Files at the start, durable, by their path. */
+  /** The initial durable files, by path. */
   readonly files?: Readonly<Record<string, Uint8Array>>;
-  /** Directories at the start, besides those of the files. */
+  /** Initial directories, in addition to the files' parents. */
   readonly directories?: readonly string[];
-  /** What lies behind the disk, with all that is not durable yet; in place of `files` and `directories`. */
+  /** An existing backing store, including its unsynced changes. Replaces `files` and `directories`. */
   readonly store?: SimulatedStore;
-  /** Asked before each operation. */
+  /** Called before each operation. */
   readonly fault?: (operation: DiskOperation) => Fault | null;
-  /** Like real disks, it can read a directory with its files, and write several files, in one operation. */
+  /** Whether the disk can, like a real one, read a directory's files or write several files in one operation. */
   readonly readsDirectories?: boolean;
-  /** Wall clock for the times of files; without it they have none. */
+  /** The clock for modification times. Without it, files have none. */
   readonly wallMs?: () => number;
-  /** Bytes of all files together, over which a write is ENOSPC. */
+  /** The total file size beyond which writes fail with ENOSPC. */
   readonly capacityBytes?: number;
   /**
-   * Puts completions off. Given a function, each operation runs (takes effect and completes) when that is called back;
-   * absent, every operation completes before its call returns. Writes, truncations and syncs of one file keep their order.
+   * Defers operations: each takes effect and completes when `run` is called. If omitted, operations are synchronous.
+   * Writes, truncations and syncs of the same file keep their order.
    */
   readonly defer?: (operation: DiskOperation, run: () => void) => void;
 }
@@ -55,9 +55,9 @@ export interface SimulatedDiskOptions {
 const nothing: never = undefined as never;
 
 /**
- * A log directory in memory that keeps apart what is seen and what is durable: contents until `sync` of the file, names
- * until a sync of their directory. `crash` returns the disk that a power failure would leave. Strict: a synced file
- * whose name is not durable is gone.
+ * An in-memory log directory that distinguishes visible from durable state. Contents become durable when the file is
+ * synced, and names when their directory is. `crash` returns the disk after a power failure. The model is strict: even
+ * a synced file is lost if its name is not durable.
  */
 export class SimulatedDisk implements Disk {
   readonly root: string;
@@ -181,7 +181,7 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  /** Every third file that is not empty is left out, as if it were long. */
+  /** Omits every third non-empty file, as if it were too large. */
   #readDirectory(path: string, done: Done<readonly ReadEntry[]>): void {
     const name = normal(path);
     this.#run<readonly ReadEntry[]>({ kind: 'readDirectory', path: name, bytes: 0 }, [], done, () => {
@@ -225,7 +225,7 @@ export class SimulatedDisk implements Disk {
     const name = normal(path);
     const copy = Uint8Array.from(bytes);
     const operation = { kind: 'replaceFile', path: name, bytes: copy.length } as const;
-    // One after the other, as a disk has to: the last one called is the one that stays.
+    // Replacements of a file are serialized, as the Disk interface requires, so the last call wins.
     const queue = this.#replacing.get(name) ?? [];
     this.#replacing.set(name, queue);
     const finished: Done<void> = (error) => {
@@ -299,22 +299,22 @@ export class SimulatedDisk implements Disk {
     return [...this.#store.pendingChanges(), ...this.#flying()];
   }
 
-  /** The disk after a power failure: what was durable, and of the rest what `survives`. This disk stays as it is. */
+  /** Returns a new disk with the state after a power failure: the durable state plus whatever `survives`. */
   crash(crash: Crash = {}, options: SimulatedDiskOptions = {}): SimulatedDisk {
     return diskOf(this.crashImage(crash), { root: this.root, ...options });
   }
 
-  /** The same as an image. */
+  /** Like `crash`, but returns an image. */
   crashImage(crash: Crash = {}): StoreImage {
     return this.#store.crashed(crash, this.#flying());
   }
 
-  /** A second disk with what this one shows now, all of it durable: a copy of the directory after a clean stop. */
+  /** Returns a new disk on which the current state is fully durable, as after a clean shutdown. */
   copy(options: SimulatedDiskOptions = {}): SimulatedDisk {
     return diskOf(this.#store.image(), { root: this.root, ...options });
   }
 
-  /** Every file with its bytes as seen now, for assertions. */
+  /** Returns the current contents of every file, for assertions. */
   contents(): Readonly<Record<string, Uint8Array>> {
     return this.#store.image().files;
   }
@@ -352,7 +352,7 @@ export class SimulatedDisk implements Disk {
     this.#store.file(step.kind, step.path).modifiedMs = this.#options.wallMs?.() ?? -1;
   }
 
-  /** Operations of one file that keep their order, whatever `defer` does. */
+  /** Keeps a file's operations in order, regardless of `defer`. */
   #ordered<T>(
     file: SimulatedFile,
     operation: DiskOperation,

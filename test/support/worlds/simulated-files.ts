@@ -1,4 +1,4 @@
-/** What lies behind a SimulatedDisk: names and contents, each as seen now and as it would be after a power failure. */
+/** The names and contents behind a SimulatedDisk, each in its visible and its durable state. */
 
 /** A change to a file's content that no fsync has made durable yet. */
 export type DataChange =
@@ -21,7 +21,7 @@ export class FileNode {
   readonly isDirectory = false;
   readonly content: GrowingBytes;
   readonly durable: GrowingBytes;
-  /** Wall clock of the last change, where the disk has one. */
+  /** The modification time, if the disk has a clock. */
   modifiedMs = -1;
   /** In the order of the calls. */
   changes: DataChange[] = [];
@@ -87,7 +87,7 @@ export function applyData(content: GrowingBytes, change: DataChange): void {
   else content.truncate(change.sizeBytes);
 }
 
-/** Names and what they name; '' is the root. A child counts only while its parent is there. */
+/** Maps paths to nodes, with '' as the root. A child only exists while its parent does. */
 export class NameTable {
   readonly #nodes = new Map<string, SimulatedNode>([['', new DirectoryNode()]]);
 
@@ -95,7 +95,7 @@ export class NameTable {
     return this.#nodes.get(path);
   }
 
-  /** Changes that do not apply (their source or parent is not there) do nothing: that is what a lost name means. */
+  /** A change whose source or parent is missing has no effect, which models a lost directory entry. */
   apply(change: NameChange): void {
     if (change.kind === 'link') {
       if (this.#nodes.get(parentOf(change.path))?.isDirectory) this.#nodes.set(change.path, change.node);
@@ -109,7 +109,7 @@ export class NameTable {
     }
   }
 
-  /** A path and all that lies under it. */
+  /** Returns a path and all its descendants. */
   under(path: string): string[] {
     const node = this.#nodes.get(path);
     if (node === undefined) return [];
@@ -118,7 +118,7 @@ export class NameTable {
     return [...this.#nodes.keys()].filter((name) => name === path || (name !== '' && name.startsWith(prefix)));
   }
 
-  /** Names right in a directory, sorted. */
+  /** Returns the sorted names of a directory's direct children. */
   children(path: string): string[] {
     const prefix = path === '' ? '' : `${path}/`;
     const names: string[] = [];

@@ -13,7 +13,7 @@ import {
   type SimulatedNode,
 } from './simulated-files.ts';
 
-/** One thing that a file system does; the operations of a Disk are made of these. */
+/** A primitive file system step. Disk operations are composed of these. */
 export type StoreStep =
   | { readonly kind: 'write'; readonly path: string; readonly positionBytes: number; readonly bytes: Uint8Array }
   | { readonly kind: 'truncate'; readonly path: string; readonly sizeBytes: number }
@@ -21,7 +21,7 @@ export type StoreStep =
   | { readonly kind: 'move'; readonly from: string; readonly to: string }
   | { readonly kind: 'remove'; readonly path: string }
   | { readonly kind: 'makeDirectory'; readonly path: string }
-  /** Without what makes the names durable. */
+  /** Creates the names without making them durable. */
   | { readonly kind: 'makeNames'; readonly path: string }
   | { readonly kind: 'removeDirectory'; readonly path: string }
   | { readonly kind: 'syncDirectory'; readonly path: string };
@@ -32,9 +32,9 @@ export type PendingChange =
   | { readonly kind: 'name'; readonly path: string; readonly change: NameChange };
 
 export interface Crash {
-  /** Whether a change had reached the disk; every second one by chance unless given. */
+  /** Decides whether a change reached the disk. By default, each has a 50% chance. */
   readonly survives?: (change: PendingChange, index: number) => boolean;
-  /** How many of a surviving write's bytes had; truncated at a random sector unless given. */
+  /** Decides how many bytes of a surviving write reached the disk. By default, it is torn at a random sector. */
   readonly keptBytes?: (change: PendingChange, bytes: number) => number;
   readonly random?: Random;
 }
@@ -46,8 +46,8 @@ export interface StoreImage {
 }
 
 /**
- * Names and contents, each as seen now and as durable: contents until a sync of the file, names until a sync of their
- * directory. Strict: a synced file whose name is not durable is gone after a crash.
+ * Tracks the visible and durable state of names and contents. Contents become durable when the file is synced, and
+ * names when their directory is. The model is strict: a crash loses even a synced file if its name is not durable.
  */
 export class SimulatedStore {
   readonly #names = new NameTable();
@@ -128,7 +128,7 @@ export class SimulatedStore {
       path: change.kind === 'move' ? change.from : change.path,
       change,
     }));
-    // A file whose removal is not durable may come back, with what was done to it.
+    // A file whose deletion is not durable may reappear, along with its pending changes.
     const seen = new Set<SimulatedNode>();
     for (const [path, node] of [...this.#names.entries(), ...this.#durableNames.entries()]) {
       if (node.isDirectory || seen.has(node)) continue;
@@ -139,8 +139,8 @@ export class SimulatedStore {
   }
 
   /**
-   * What a power failure leaves: all that is durable, and what `survives` of the rest and of `inFlight`. Nothing
-   * changes here.
+   * Returns the state after a power failure: the durable state, plus the pending and `inFlight` changes that survive.
+   * Does not modify the store.
    */
   crashed(crash: Crash, inFlight: readonly PendingChange[] = []): StoreImage {
     const { random } = crash;
@@ -167,7 +167,7 @@ export class SimulatedStore {
     });
   }
 
-  /** All as seen now. */
+  /** Returns the currently visible state. */
   image(): StoreImage {
     return imageOf(this.#names, (node) => node.content.copy());
   }
@@ -191,7 +191,7 @@ export class SimulatedStore {
     const node = this.get(path);
     if (node === undefined) return;
     if (!node.isDirectory) throw new DiskError('ENOTDIR', 'removeDirectory', path);
-    // Deepest first, one change a name: a power failure may come in between.
+    // Unlink each name separately, deepest first, because the power may fail in between.
     for (const under of this.#names.under(path).sort().reverse()) this.#nameChange({ kind: 'unlink', path: under });
   }
 
@@ -212,7 +212,7 @@ export class SimulatedStore {
         continue;
       }
       this.#durableNames.apply(change);
-      // What was done in a directory before it got another name is done there still.
+      // Pending changes in a directory follow it when it is renamed.
       if (change.kind === 'move') later = later.map((earlier) => movedWith(earlier, change));
       if (change.kind === 'unlink') later = later.filter((earlier) => !isUnder(pathOf(earlier), change.path));
     }

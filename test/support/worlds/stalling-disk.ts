@@ -3,15 +3,12 @@ import type { Disk } from '../../../engine/base/disk.ts';
 import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 
 export interface Stalls {
-  /** A stall begins every so often, the first after that time. */
+  /** The interval between stalls, and the delay before the first one. */
   readonly everyMs: number;
   readonly stallMs: number;
 }
 
-/**
- * A disk that completes nothing for a while, again and again: what is called during a stall is done, in order, at its
- * end.
- */
+/** A disk that stalls periodically. Operations issued during a stall complete in order when it ends. */
 export class StallingDisk extends ForwardingDisk {
   readonly #clock: Clock;
   readonly #stalls: Stalls;

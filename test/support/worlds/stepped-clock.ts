@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../../engine/base/clock.ts';
 
-/** A clock that goes on only when told, and fires what was scheduled on its way. */
+/** A clock that only advances manually, and fires timers as it passes them. */
 export class SteppedClock implements Clock {
   #nowMs = 0;
   #sequence = 0;
@@ -29,12 +29,12 @@ export class SteppedClock implements Clock {
     };
   }
 
-  /** Time passes in which nothing runs: what was due by then is late. */
+  /** Advances the time without firing timers, so those that fall due run late. */
   stall(ms: number): void {
     this.#nowMs += ms;
   }
 
-  /** Fires what is due by now, and not what that schedules in its turn; whether there was any. */
+  /** Fires the timers that are due, but not those that they schedule. Returns whether any fired. */
   fireDue(): boolean {
     const due = this.#timers.filter((each) => each.atMs <= this.#nowMs);
     this.#timers = this.#timers.filter((each) => !due.includes(each));

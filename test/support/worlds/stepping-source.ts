@@ -3,12 +3,12 @@ import { stripTypeScriptTypes } from 'node:module';
 import type { Step } from './interleavings.ts';
 
 /**
- * The engine's own source, rewritten so that every access to shared memory is a step of a generator: `Atomics.load(x)`
- * becomes `(yield ['load', x])`, every function that reaches one becomes a generator, and calls of it `yield*`. What
- * runs under the explorer is thus the shipped text, not a model of it.
+ * Rewrites the engine's source so that every shared memory access is a generator step. `Atomics.load(x)` becomes
+ * `(yield ['load', x])`, every function that reaches such an access becomes a generator, and calls to it use `yield*`.
+ * The explorer therefore runs the shipped code rather than a model.
  *
- * The rewriting is by name: if one method called `release` steps, all methods called `release` in the given files are
- * generators. It relies on the repository's formatting (methods are indented by two, functions by none).
+ * Rewriting works by name: if one method called `release` yields, all methods called `release` in the given files
+ * become generators. It relies on the repository's formatting (methods are indented by two spaces, functions by none).
  */
 export interface SteppingOptions {
   /** Paths below the repository's root, dependencies first. */
@@ -31,7 +31,7 @@ export type SteppingFunction<F> = F extends (...parameters: infer P) => infer R
   ? (...parameters: P) => Generator<Step, R, unknown>
   : never;
 
-// Stripped modifiers leave blanks: `private` eight, `protected` ten.
+// Stripped modifiers leave spaces: eight for `private` and ten for `protected`.
 const definition =
   /^(?:function | {2}(?: {8}| {10})?(?!constructor\b|get |set |static |if\b|for\b|while\b|return\b))(\w+)\(/gm;
 
@@ -67,7 +67,7 @@ function definitionsIn(source: string): readonly Definition[] {
   const found: Definition[] = [];
   for (const match of source.matchAll(definition)) {
     const close = closing(source, source.indexOf('(', match.index));
-    // Otherwise it is a call that stands at the same indentation.
+    // Without an opening brace, this is a call at the same indentation rather than a definition.
     const brace = /^\)\s*\{/.exec(source.slice(close, close + 400));
     if (brace === null) continue;
     const open = close + brace[0].length - 1;
@@ -122,7 +122,7 @@ function rewriteCalls(source: string, names: ReadonlySet<string>): string {
   return out + source.slice(from);
 }
 
-/** Position of the bracket that closes the one at `open`. The engine's strings hold no brackets that don't match. */
+/** Finds the bracket that closes the one at `open`. Assumes that the engine's strings have no unbalanced brackets. */
 function closing(source: string, open: number): number {
   const pairs: Record<string, string> = { '(': ')', '{': '}' };
   const [opener, closer] = [source[open], pairs[source[open]]];

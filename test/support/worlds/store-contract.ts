@@ -1,4 +1,4 @@
-/** What every ObjectStore does, as tests. */
+/** Contract tests that every ObjectStore must pass. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { listAll, type ObjectStore } from '../../../engine/base/object-store.ts';

@@ -1,4 +1,4 @@
-/** One partition's leader as a model, a real `Tier` beside it, and a bucket and a topic in memory. */
+/** A model of one partition's leader, with a real `Tier` and an in-memory bucket and metadata topic. */
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '#engine/base/clock.ts';
@@ -33,7 +33,7 @@ const config = parseBrokerConfig(
   ]),
 );
 
-/** A record is one byte, which tells its offset. */
+/** Each record is filled with a byte that identifies its offset. */
 export const bytesPerOffset = batchHeaderBytes;
 
 function records(baseOffset: number, sizeBytes: number): Uint8Array {
@@ -58,7 +58,7 @@ export class TierWorld {
   private readonly random = new SeededRandom(1);
   tier!: Tier;
 
-  /** Sealed segments on disk. Each is deleted as soon as the tier says that it may be. */
+  /** Sealed local segments. Each is deleted as soon as the tier allows it. */
   onDisk: SegmentBounds[] = [];
   logStartOffset = 0;
   logEndOffset = 0;
@@ -66,7 +66,7 @@ export class TierWorld {
   isLeader = true;
   fate: services.TieringStatus = 'kept';
   fateOfOthers: services.TieringStatus = 'kept';
-  /** The base offsets of corrupt segments, and of those that the tier has asked to be repaired. */
+  /** The base offsets of corrupt segments, and of those for which the tier has requested a repair. */
   readonly corrupt = new Set<number>();
   readonly suspected = new Set<number>();
   rules = { retentionMs: -1, retentionBytes: -1, cleanupDelete: true, isCopyDisabled: false };
@@ -87,7 +87,7 @@ export class TierWorld {
     }
   }
 
-  /** Lets so many intervals pass. A thread that is dead starts again. */
+  /** Runs for `rounds` intervals, restarting the thread if it has died. */
   async run(rounds: number): Promise<void> {
     for (let round = 0; round < rounds; round++) {
       if (this.life.isOver) this.start();
@@ -101,7 +101,7 @@ export class TierWorld {
     this.life.isOver = true;
   }
 
-  /** As a broker would find them that starts now. */
+  /** The segments that a newly started broker would find. */
   get segments(): readonly ListedSegment[] {
     const catalog = new Catalog();
     for (const { startOffset, values } of this.topic.partitions) {
@@ -118,7 +118,7 @@ export class TierWorld {
     return Math.max(this.logStartOffset, this.onDisk[0]?.baseOffset ?? this.logEndOffset);
   }
 
-  /** Each record from the log start on is on disk, or whole in a finished segment. */
+  /** Asserts that every record from the log start offset on is on disk, or intact in a finished segment. */
   async assertNothingLost(): Promise<void> {
     const { segments, localLogStartOffset } = this;
     for (let offset = this.logStartOffset; offset < localLogStartOffset; ) {

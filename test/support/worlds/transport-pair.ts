@@ -1,8 +1,8 @@
 import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 
 /**
- * One end of a connection between two parts of the same process. What is written arrives in a later microtask, in
- * pieces no larger than the other end's landing place.
+ * One end of an in-process connection. Writes arrive in a later microtask, in pieces no larger than the other end's
+ * receive buffer.
  */
 class PairedTransport implements Transport {
   readonly remoteAddress = '127.0.0.1';

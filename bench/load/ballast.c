@@ -1,9 +1,9 @@
 /*
- * Memory that stays: in a virtual machine whose free memory goes back to the host, a page costs several times as much
- * on its first use after that, and whoever writes a log pays for it. This program uses the memory once and then keeps
- * one page in every 2 MB, so that what it frees between them is not handed back and the rounds find it ready.
+ * Keeps memory resident. If a virtual machine's host reclaims free memory, the next use of each page costs several
+ * times as much, which slows down log writes. This program touches the memory once and then keeps one page in every 2
+ * MB, so that the host does not reclaim the freed pages in between.
  *
- * usage: ballast BYTES    prints "ready" and waits for the end of its standard input
+ * usage: ballast BYTES    prints "ready" and waits until its standard input is closed
  */
 #include <stdio.h>
 #include <stdlib.h>

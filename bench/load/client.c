@@ -1,22 +1,28 @@
 /*
- * The load client: sends frames that were built beforehand and counts the responses, so that it takes as little of the
- * machine as can be from the broker it measures. It knows nothing of the protocol but that a frame begins with its size
- * in four bytes, and where in a response an error code lies.
+ * The load client. It sends prebuilt frames and counts the responses, so that it takes as little CPU time as possible
+ * from the broker. All it knows of the protocol is the four-byte size prefix and the position of an error code.
  *
- *   client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at responses gather rate
+ *   client FRAMES host ports connections threads in-flight warm-up-ms duration-ms max-bytes error-at responses
+ *          gather rate
  *
- * ports: one, or several with commas between, which the connections take in turn.
- * FRAMES: u32 count, so many (u32 length, frame), then repeated (u32 connection, u32 frame), in the machine's byte order;
- * a connection sends its frames round and round. error-at: where the two bytes of an error code are, from the frame's
- * first byte; 0 looks nowhere. responses: 0 where none are to come (acks=0). gather: how many frames one system call
- * may send. rate: 0 sends as much as goes; what is counted then is what was acknowledged (or, without responses, taken
- * by the kernel) between the end of the warm-up and the end of the run; where that is nothing, the run goes on until
- * something was, for a minute at most: a broker that has just started may take longer than a short run. A request's
- * time runs from the moment at which it had a place in flight, so that a broker with small socket buffers hides no
- * waiting. With a rate each connection sends so many requests a second, the connections one after the other; a
- * request's time runs from the moment at which it was due, even where it had to wait for room in flight or in the
- * socket, and all that were due between the end of the warm-up and the end of the run count: the client waits for their
- * responses. One line of JSON at the end. Times are monotonic.
+ * FRAMES: a u32 count, that many (u32 length, frame), then repeated (u32 connection, u32 frame), in native byte order.
+ * Each connection cycles through its frames.
+ * ports: a comma-separated list, assigned to the connections round-robin.
+ * error-at: the offset of a two-byte error code from the start of the frame, or 0 to skip the check.
+ * responses: 0 if none are expected (acks=0).
+ * gather: the maximum number of frames per system call.
+ * rate: requests per second per connection, or 0 for no limit.
+ *
+ * Without a rate, the client counts the requests that are acknowledged (or, without responses, accepted by the kernel)
+ * between the end of the warm-up and the end of the run. If there are none, it waits up to a minute for the first,
+ * because a freshly started broker may take longer than a short run. Latency starts when a request gets an in-flight
+ * slot, so small socket buffers on the broker cannot hide waiting time.
+ *
+ * With a rate, the connections are staggered. Latency starts at a request's scheduled time, even if it had to wait for
+ * an in-flight slot or for the socket. All requests scheduled between the end of the warm-up and the end of the run
+ * count, and the client waits for their responses.
+ *
+ * The result is one line of JSON. All times are monotonic.
  */
 #define _GNU_SOURCE
 #include "common.h"
@@ -34,10 +40,10 @@
 #define MAX_IN_FLIGHT 4096
 #define MAX_GATHERED 64
 #define LANDING_BYTES (1 << 20)
-#define SENDS_AT_ONCE 16 /* system calls for one connection before the others, where no response limits them */
-#define SEND_BUFFER_BYTES (128 << 10) /* where no responses come: else the kernel takes seconds of small requests. Apache's producer has as much. */
-#define GRACE_NS 60000000000LL /* for the last responses of a run at a rate, and for the first of any other */
-#define SLOTS 4096 /* of the latency histogram: 64 to a power of two, in microseconds */
+#define SENDS_AT_ONCE 16 /* consecutive system calls per connection when there are no responses */
+#define SEND_BUFFER_BYTES (128 << 10) /* for acks=0, or the kernel queues seconds of requests; as in the Java producer */
+#define GRACE_NS 60000000000LL /* wait for the last responses at a fixed rate, otherwise for the first */
+#define SLOTS 4096 /* latency histogram buckets: 64 per power of two, in microseconds */
 
 typedef struct {
   char *bytes;
@@ -49,15 +55,15 @@ typedef struct {
   Frame **frames;
   int frame_count, frame_capacity;
   int next;            /* frame to send next */
-  uint32_t offset;     /* bytes of it that are sent */
+  uint32_t offset;     /* bytes of that frame already sent */
   int in_flight;
   int ring_head;       /* oldest request without a response */
-  int64_t due, begun;  /* at a rate: requests that were due so far, and those of them that were begun */
+  int64_t due, begun;  /* at a fixed rate: requests due so far, and how many of them were started */
   int64_t sent_at[MAX_IN_FLIGHT];
   uint32_t sent_bytes[MAX_IN_FLIGHT];
   char head[64];       /* start of the response that is coming in */
   uint32_t head_length;
-  /* Bytes of it that are still to come; -1: its size is not known yet. */
+  /* The remaining bytes of the incoming response, or -1 if its size is not known yet. */
   int64_t response_left;
   int writable;
 } Connection;
@@ -70,13 +76,13 @@ typedef struct {
   uint64_t histogram[SLOTS];
   int64_t max_us, turn, missing;
   int is_draining; /* the round is over, and no further request is begun */
-  int all_due; /* at a rate: nothing more comes due before the end */
+  int all_due; /* at a fixed rate: no more requests are due before the end */
 } Worker;
 
 static Connection connections[MAX_CONNECTIONS];
 static int connection_count, thread_count, max_in_flight, error_at, responses, gather;
 static int64_t start_ns, warm_until_ns, end_ns, max_bytes, warm_up_ns, duration_ns;
-static double interval_ns; /* between two requests of a connection; 0: as much as goes */
+static double interval_ns; /* between two requests of a connection, or 0 for no limit */
 static pthread_barrier_t all_open;
 static struct sockaddr_in addresses[MAX_PORTS];
 static int port_count;
@@ -97,7 +103,7 @@ static double slot_us(int slot) {
   return (double)(((int64_t)64 + slot % 64) << (power - 6));
 }
 
-/* When a connection's request is due: the connections one after the other, evenly. */
+/* Returns a request's scheduled time. The connections are staggered evenly. */
 static int64_t due_ns(const Connection *c, int64_t request) {
   return start_ns + (int64_t)(((double)request + (double)c->index / connection_count) * interval_ns);
 }
@@ -158,7 +164,7 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
     int count = 0, next = c->next, room = responses ? max_in_flight - c->in_flight : MAX_GATHERED;
     uint32_t offset = c->offset;
     size_t total = 0;
-    /* A frame that was begun holds its place in flight already. */
+    /* A partially sent frame already has its in-flight slot. */
     if (offset > 0 && responses) room++;
     if (w->is_draining) room = offset > 0;
     int64_t owed = c->due - c->begun + (offset > 0);
@@ -186,7 +192,7 @@ static void send_more(Connection *c, Worker *w, int64_t now) {
         int at = (c->ring_head + (responses ? c->in_flight++ : 0)) % MAX_IN_FLIGHT;
         if (interval_ns > 0) c->sent_at[at] = due_ns(c, c->begun);
         else if (!responses) c->sent_at[at] = now;
-        else if (c->begun < max_in_flight) c->sent_at[at] = start_ns; /* for all others: see `on_response` */
+        else if (c->begun < max_in_flight) c->sent_at[at] = start_ns; /* `on_response` sets the later ones */
         c->sent_bytes[at] = f->length;
         c->begun++;
       }
@@ -209,7 +215,7 @@ static void on_response(Connection *c, Worker *w, uint32_t size, int64_t now) {
   c->ring_head = (at + 1) % MAX_IN_FLIGHT;
   c->in_flight--;
   counted(w, c->sent_bytes[at], size, c->sent_at[at], now);
-  /* The request that takes this place in flight waits from now on, even if the socket has no room for it yet. */
+  /* The next request in this slot is timed from now, even if the socket has no room for it yet. */
   if (interval_ns == 0) c->sent_at[(at + max_in_flight) % MAX_IN_FLIGHT] = now;
 }
 
@@ -254,7 +260,7 @@ static void arm(int timer, int64_t at_ns) {
   timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-/* Begins what has come due on this thread's connections, in order, and sets the timer for the next. */
+/* Sends the due requests of this thread's connections in order, and sets the timer for the next one. */
 static void send_due(Worker *w, int timer) {
   int64_t mine = (connection_count - w->index + thread_count - 1) / thread_count;
   for (;; w->turn++) {
@@ -275,8 +281,8 @@ static int is_over(const Worker *w, int64_t now) {
 }
 
 /*
- * Without responses nothing says when to send but room in the socket: every connection in turn. Returns whether there
- * is more room.
+ * Without responses, only socket buffer space paces the sends. Sends on each connection in turn, and returns whether
+ * there is more space.
  */
 static int send_without_acks(Worker *w) {
   int more = 0;
@@ -317,7 +323,7 @@ static void *run(void *argument) {
     int more = 0;
     if (interval_ns > 0) send_due(w, timer);
     else if (!responses) more = send_without_acks(w);
-    /* At a rate in small portions: what comes due meanwhile waits for them. */
+    /* At a fixed rate, handle fewer events at a time, because they delay the requests that fall due. */
     int count = epoll_wait(epoll, events, interval_ns > 0 ? 32 : 256, more ? 0 : 20);
     int64_t now = now_ns();
     if (is_over(w, now) || has_max_bytes) {

@@ -1,4 +1,4 @@
-/* What the load programs share. */
+/* Helpers that the load programs share. */
 #ifndef MILLRACE_LOAD_COMMON_H
 #define MILLRACE_LOAD_COMMON_H
 
@@ -30,7 +30,7 @@ static inline uint32_t be32(const char *at) {
   return ntohl(value);
 }
 
-/* `ports` has one port, or several with commas between. Returns how many addresses there are. */
+/* `ports` is a comma-separated list. Returns the number of addresses. */
 static inline int read_addresses(const char *host, char *ports, struct sockaddr_in *addresses) {
   int count = 0;
   for (char *port = strtok(ports, ","); port != NULL && count < MAX_PORTS; port = strtok(NULL, ",")) {
@@ -55,7 +55,7 @@ static inline int smaller(const void *a, const void *b) {
   return x < y ? -1 : x > y;
 }
 
-/* Of values that are sorted. */
+/* The values must be sorted. */
 static inline uint32_t quantile_of(const uint32_t *values, int64_t count, double q) {
   return count == 0 ? 0 : values[(int64_t)(q * (double)(count - 1))];
 }

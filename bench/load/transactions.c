@@ -1,14 +1,14 @@
 /*
- * Transactions one after the other on each connection: a produce request with all records, its response, the end of the
- * transaction, its response, and the next one with the epoch that this response names (KIP-890). So each transaction
- * costs what it costs a producer that waits for its commit. One thread.
+ * Runs transactions back to back on each connection, in a single thread. Each sends one Produce request with all its
+ * records and then EndTxn, waiting for both responses. The next one uses the epoch that EndTxn returned (KIP-890). This
+ * matches the cost for a producer that waits for each commit.
  *
  *   transactions SPEC host port warm-up-ms duration-ms
  *
- * SPEC, in the machine's byte order: a Head, and for each producer a Shape, its patches, its produce frame and its end
- * frame. Frames were built with epoch 0. An epoch changes a checksum by what each of its bits changes, so no batch is
- * read here. A request that a broker refuses is sent again a little later, as clients do; what it refuses for ten
- * seconds ends the run. One line of JSON at the end.
+ * SPEC, in native byte order: a Head, and for each producer a Shape, its patches, its Produce frame and its EndTxn
+ * frame. Frames are built with epoch 0. Checksums are patched with the precomputed effect of each epoch bit, so batches
+ * are never read here. As in real clients, a rejected request is retried after a short delay. Ten seconds of rejections
+ * end the run. The result is one line of JSON.
  */
 #define _GNU_SOURCE
 #include "common.h"
@@ -23,15 +23,15 @@
 
 typedef struct {
   uint32_t producers, partitions;
-  uint32_t error_at, error_step; /* of the partitions' error codes in the response to a produce request */
-  uint32_t end_error_at;         /* of the error code in the response to EndTxn; producer id and epoch follow it */
+  uint32_t error_at, error_step; /* offset and stride of the partition error codes in a Produce response */
+  uint32_t end_error_at;         /* offset of the EndTxn error code, followed by the producer ID and epoch */
 } Head;
 
 typedef struct {
   uint32_t patches, produce_length, end_length, end_epoch_at, first_epoch;
 } Shape;
 
-/* Where a batch has its epoch and its checksum, the checksum with epoch 0, and what each bit of an epoch changes. */
+/* The positions of a batch's epoch and checksum, its checksum with epoch 0, and the effect of each epoch bit. */
 typedef struct {
   uint32_t epoch_at, crc_at, crc, effects[16];
 } Patch;
@@ -43,7 +43,7 @@ typedef struct {
   uint32_t in_length;
   int fd, is_ending;
   int64_t begun_ns, sent_ns;
-  int64_t again_ns; /* 0: a response is awaited */
+  int64_t again_ns; /* 0 while waiting for a response */
 } Producer;
 
 static Head head;
@@ -93,7 +93,7 @@ static void set_epoch(Producer *p, uint32_t epoch) {
   put16(p->end + p->shape.end_epoch_at, epoch);
 }
 
-/* A request fits into the socket's buffer: nothing else is on its way. */
+/* A request always fits in the socket buffer, because nothing else is in flight. */
 static void send_request(Producer *p, int64_t now) {
   const char *bytes = p->is_ending ? p->end : p->produce;
   uint32_t length = p->is_ending ? p->shape.end_length : p->shape.produce_length;
@@ -120,7 +120,7 @@ static void produced(Producer *p, uint32_t length, int64_t now) {
     uint32_t at = head.error_at + i * head.error_step;
     if (at + 2 > length) die("response too short");
     uint32_t code = get16(p->in + at);
-    /* Behind an error there may be a text: what follows is elsewhere, and is sent again in any case. */
+    /* An error message may shift the later fields, and the whole request is retried anyway. */
     if (code != 0) return refused(p, code, now);
   }
   p->is_ending = 1;

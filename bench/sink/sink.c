@@ -1,18 +1,17 @@
 /*
- * A broker that stores nothing: the bare limit of sockets and system calls on this machine. It reads frames into one
- * buffer a thread, looks at nothing but their size, correlation id and client id, and replies with the response that
- * was built beforehand under the number that stands in the client id.
+ * A stub broker that stores nothing, which shows the limit of sockets and system calls on this machine. It reads frames
+ * into one buffer per thread, and parses only their size, correlation ID and client ID. The number in the client ID
+ * selects a prebuilt response.
  *
  *   sink RESPONSES port threads [DIRECTORY keep|reuse]
  *
- * RESPONSES: repeated (u32 number, u32 length, frame), in the machine's byte order. Says "listening" when it is.
- * Connections are dealt out to the threads in turn.
+ * RESPONSES: repeated (u32 number, u32 length, frame), in native byte order. Prints "listening" when it is ready.
+ * Connections are assigned to the threads round-robin.
  *
- * With a DIRECTORY it is the limit for a server that stores the data. All that is read is written there before the
- * response is sent, by each thread to files of its own, with nothing checked and nothing in order (`reuse`: a file is
- * emptied when it has 32 MB, as retention frees the pages of a broker's segments); and large responses, those of
- * fetches, are sent from a file (`sendfile`) that has many copies of them, for who stores more than a processor's cache
- * sends from memory.
+ * With a DIRECTORY, it shows the limit for a server that stores the data. Each thread writes all input to its own files
+ * before responding, without validation or ordering. With `reuse`, a file is truncated at 32 MB, just as retention
+ * frees the pages of a broker's segments. Large (fetch) responses are sent with `sendfile` from a file with many copies
+ * of them, because a real broker's data does not fit in the CPU cache.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -47,7 +46,7 @@
 typedef struct {
   char *bytes;
   uint32_t length;
-  uint32_t copies; /* in a file; 0: sent from memory */
+  uint32_t copies; /* number of copies in the file, or 0 to send from memory */
   int copied_in;
 } Response;
 
@@ -55,10 +54,10 @@ typedef struct {
   int fd;
   char head[HEAD_BYTES]; /* start of the frame that is coming in */
   uint32_t head_length;
-  int64_t left;          /* bytes of it still to come; -1: its size is not known yet */
+  int64_t left;          /* remaining bytes of that frame, or -1 if its size is not known yet */
   int first, waiting;    /* responses that are not sent yet, in a ring */
-  uint32_t offset;       /* bytes of the first that are sent */
-  uint32_t copy;         /* responses that were sent: each is another copy */
+  uint32_t offset;       /* bytes of the first response already sent */
+  uint32_t copy;         /* count of sent responses, which selects the next copy */
   uint32_t number[MAX_WAITING];
   char correlation[MAX_WAITING][4];
 } Connection;
@@ -114,9 +113,7 @@ static void gone(Connection *c) {
   free(c);
 }
 
-/*
- * The first of the responses that wait, which lies in a file: its size and the request's correlation id, then the rest.
- */
+/* Sends the first pending response from its file: the size and the request's correlation ID, then the rest. */
 static ssize_t send_copy(Connection *c, const Response *response) {
   if (c->offset >= 8) {
     off_t at = (off_t)(c->copy % response->copies) * response->length + c->offset;
@@ -128,7 +125,7 @@ static ssize_t send_copy(Connection *c, const Response *response) {
   return send(c->fd, head + c->offset, 8 - c->offset, MSG_MORE);
 }
 
-/* The response's size, the request's correlation id, and the rest of the response, of as many responses as wait. */
+/* Sends the pending responses together, each as its size, the request's correlation ID and the rest. */
 static ssize_t send_gathered(Connection *c) {
   struct iovec gathered[MAX_GATHERED];
   int count = 0;
@@ -259,7 +256,7 @@ int main(int argc, char **argv) {
     fprintf(stderr, "usage: sink ANSWERS port threads [DIRECTORY keep|reuse]\n");
     return 2;
   }
-  /* A client that closes with responses in flight ends a connection, not the sink. */
+  /* A client that disconnects with responses in flight must not kill the sink. */
   signal(SIGPIPE, SIG_IGN);
   stored_in = argv[4];
   reuses = stored_in && strcmp(argv[5], "reuse") == 0;

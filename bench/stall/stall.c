@@ -1,7 +1,7 @@
 /*
- * Makes a directory's disk stall, for a process that it is loaded into (LD_PRELOAD): whoever writes to a file below
- * STALL_DIRECTORY, or syncs one, waits until the stall is over. There is one of STALL_MS at the beginning of every
- * STALL_EVERY_MS of the monotonic clock, as long as the file STALL_SWITCH begins with a 1.
+ * An LD_PRELOAD library that simulates disk stalls. Writes and syncs under STALL_DIRECTORY block until the stall is
+ * over. While the file STALL_SWITCH starts with a 1, a stall of STALL_MS begins every STALL_EVERY_MS of the monotonic
+ * clock.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -34,7 +34,7 @@ __attribute__((constructor)) static void begin(void) {
   stall_switch = mapped;
 }
 
-/* Milliseconds that a stall goes on. */
+/* Returns the remaining milliseconds of the current stall. */
 static long stalled_ms(void) {
   if (stall_switch == NULL || *stall_switch != '1') return 0;
   struct timespec now;
@@ -54,7 +54,7 @@ static void wait_for(int fd) {
   nanosleep(&rest, NULL);
 }
 
-/* The call by this name that would be made without us. */
+/* Wraps the original library function of this name. */
 #define STALLED(result, name, fd, parameters, arguments)             \
   result name parameters {                                           \
     static result (*next) parameters;                                \

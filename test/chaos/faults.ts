@@ -89,7 +89,7 @@ export const faults: Readonly<Record<string, Fault>> = {
       node.start();
     };
   },
-  /** Cuts links one at a time, and heals them all at once when most are cut. */
+  /** Cuts one node's links one at a time in random order, and later heals them all at once. */
   swizzle: async ({ cluster, random }) => {
     const victim = pick(random, nodeIds(cluster));
     const links = shuffled(

@@ -4,7 +4,7 @@ import { Writer } from '../../engine/protocol/writer.ts';
 import { fileNameOf } from '../../tools/generate/file-name.ts';
 import type { Message } from '../../tools/generate/schema.ts';
 
-/** The generated codec of any message, also of those in no table of loaders. */
+/** Loads the generated codec of any message, including those that are in no loader table. */
 export async function codecOf(message: Message): Promise<MessageCodec> {
   const url = new URL(`../../engine/protocol/generated/${fileNameOf(message.name)}.js`, import.meta.url);
   return (await import(url.href)) as MessageCodec;
@@ -33,7 +33,7 @@ export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
 }
 
-/** For comparisons: views of a Buffer are Buffers, which none takes for plain bytes. */
+/** Normalizes a value for comparison, because a Buffer never equals a plain Uint8Array. */
 export function normal(value: unknown): unknown {
   if (value instanceof Uint8Array) return Array.from(value);
   if (Array.isArray(value)) return value.map(normal);

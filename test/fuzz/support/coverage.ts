@@ -11,7 +11,7 @@ export interface FolderCoverage {
   readonly lines: number;
   readonly covered: number;
   readonly percent: number;
-  /** Percentages for the files with lower coverage than the rest. */
+  /** The percentage of covered lines in each file. */
   readonly files: Readonly<Record<string, number>>;
 }
 

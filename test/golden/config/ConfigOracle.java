@@ -15,17 +15,17 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Says what Apache Kafka makes of configuration. Reads commands from standard input, a line each with fields parted by
+ * Shows how Apache Kafka handles configuration. Reads one command per line of standard input, with fields separated by
  * `|`, and writes one line of JSON for each result:
  *
  *   definitions                         every key: type, default, importance, update mode
- *   parse|SET|key|value                 what the definition says of a value (SET: broker, topic or group)
- *   properties|hex                      what java.util.Properties reads from a text, given as four digits a character
- *   server|k=v ; k=v                    what a node with these properties would say at start, over a plain single node
- *   create|topic|k|v...                 what a running node says to CreateTopics
+ *   parse|SET|key|value                 the result of parsing a value (SET: broker, topic or group)
+ *   properties|hex                      what java.util.Properties reads from a text, given as four digits per character
+ *   server|k=v ; k=v                    the startup validation of a single node with these overrides
+ *   create|topic|k|v...                 a running node's response to CreateTopics
  *   alter|TYPE:name|OP|k|v...           and to IncrementalAlterConfigs; `try` validates only
  *   describe|label|TYPE:name            and to DescribeConfigs
- *   settle                              waits until the node acts on all that was said so far
+ *   settle                              waits until the node has applied all earlier commands
  *
  * The first argument is host:port of the running node; it may be left out where only definitions are asked for.
  */
@@ -151,7 +151,10 @@ public class ConfigOracle {
         }
     }
 
-    /** A broker takes what the controller decides in order, a part at a time: with the second topic it is done with what came before the first. */
+    /**
+     * A broker applies metadata in order but in stages. Once it has the second topic, it has fully applied everything
+     * before the first.
+     */
     static void settle() throws Exception {
         for (int i = 0; i < 2; i++) {
             String topic = "settled-" + settled++;

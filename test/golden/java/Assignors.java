@@ -23,8 +23,8 @@ import org.apache.kafka.coordinator.group.modern.GroupSpecImpl;
 import org.apache.kafka.coordinator.group.modern.MemberSubscriptionAndAssignmentImpl;
 
 /**
- * Assigns partitions as Apache Kafka's coordinator does: a task a line on standard input, and a line with the result of
- * each on standard output. test/golden/assignors.test.ts writes and reads the lines.
+ * Assigns partitions as Apache Kafka's coordinator does. Reads one task per line from standard input, and writes one
+ * result per line to standard output. Used by test/golden/assignors.test.ts.
  */
 public class Assignors {
     public static void main(String[] args) throws Exception {

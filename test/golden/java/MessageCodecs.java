@@ -21,11 +21,12 @@ import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
- * Serialises messages with Apache Kafka's own classes. Reads lines {"name", "version", "json"} where json is the
- * message as its JSON converter takes it, with "unknownTaggedFields" where there are any; for each writes a line with
- * the bytes in hexadecimal, or "error: " and why not. Lines {"name", "version", "hex"} are read from bytes and written
- * again; lines {"utf8"} are bytes in hexadecimal that are read as text, and returned in UTF-16; lines {"error"} are
- * error codes, returned with name, whether a client may try again, and text.
+ * Serialises messages with Apache Kafka's own classes. It responds to each of these input lines with one line:
+ * - {"name", "version", "json"}: json is the message in the format of its JSON converter, with optional
+ *   "unknownTaggedFields". Returns the bytes in hexadecimal, or "error: " and the reason.
+ * - {"name", "version", "hex"}: decodes and re-encodes the bytes.
+ * - {"utf8"}: decodes hexadecimal bytes as text, and returns it in UTF-16.
+ * - {"error"}: returns an error code's name, whether it is retriable, and its message.
  */
 public class MessageCodecs {
     private static final String[] PACKAGES = {
@@ -99,7 +100,7 @@ public class MessageCodecs {
                     READERS.put(name, method);
                     return method;
                 } catch (ClassNotFoundException e) {
-                    continue; // in another package, or with the other ending
+                    continue; // The class is in another package, or has the other suffix.
                 }
             }
         }

@@ -192,7 +192,7 @@ export class ControllerScenario {
     return isr.map((brokerId) => ({ brokerId, brokerEpoch: this.epoch(brokerId, stale?.includes(brokerId)) }));
   }
 
-  /** The default message of an error code differs between releases. */
+  /** Records only the error codes, because their default messages differ between releases. */
   async elect(electionType: number, topic: string | null, partitions: readonly number[]): Promise<void> {
     const topicPartitions = topic === null ? null : [{ topic, partitions }];
     const response = await this.send(43, 2, { electionType, topicPartitions, timeoutMs: 10_000 });

@@ -33,7 +33,7 @@ const config = parseBrokerConfig(
   ]),
 );
 
-/** Each record is filled with a byte that identifies its offset. */
+/** Each offset is stored as one empty batch. */
 export const bytesPerOffset = batchHeaderBytes;
 
 function records(baseOffset: number, sizeBytes: number): Uint8Array {

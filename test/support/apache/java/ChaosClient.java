@@ -16,9 +16,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A producer and a consumer of Apache Kafka's on one topic. Each line of standard input is a partition and a value to
- * send there, or `flush`; each line of standard output begins with what happened: acknowledged, unknown, flushed, seen,
- * surprise.
+ * Runs Apache Kafka's producer and consumer on one topic. Each input line is either a partition and a value to send, or
+ * `flush`. Each output line starts with an event: acknowledged, unknown, flushed, seen or surprise.
  */
 public final class ChaosClient {
     private static final PrintStream OUT = System.out;
@@ -52,14 +51,14 @@ public final class ChaosClient {
                         return;
                     }
                     say("unknown " + value + " " + oneLine(error));
-                    // Time may run out; an idempotent producer is told of nothing else while nothing is lost.
+                    // Unless data was lost, an idempotent producer only sees timeouts.
                     if (!(error instanceof TimeoutException)) say("surprise producer " + value + ": " + oneLine(error));
                 });
             }
         }
     }
 
-    /** The only member of a group: it goes on from what it committed, wherever the group's coordinator went. */
+    /** Consumes as a group's only member, and resumes from its committed offsets even if the coordinator moves. */
     private static void consume(String brokers, String topic) {
         Map<String, Object> config = Map.of(
             "bootstrap.servers", brokers, "group.id", "chaos-java", "auto.offset.reset", "earliest",
@@ -89,7 +88,7 @@ public final class ChaosClient {
         return error.toString().replace('\n', ' ');
     }
 
-    /** Of the producer's thread and the consumer's. */
+    /** Called from both the producer's and the consumer's thread. */
     private static synchronized void say(String line) {
         OUT.println(line);
         OUT.flush();

@@ -9,7 +9,8 @@ import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsIni
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
- * Copies a topic to its present end with Flink's exactly-once sink: BOOTSTRAP SOURCE TARGET. It fails once in between.
+ * Copies a topic up to its current end with Flink's exactly-once sink: BOOTSTRAP SOURCE TARGET. The job deliberately
+ * fails once partway through.
  */
 public final class FlinkCopy {
   private static volatile boolean hasFailed;

@@ -1,8 +1,8 @@
 import java.util.Arrays;
 
 /**
- * Formats a directory and goes on as its broker: one start of Java in place of two. Arguments: the broker's file of
- * properties, then those of Apache Kafka's storage tool.
+ * Formats a directory and then runs the broker, which saves one JVM start. Arguments: the broker's properties file,
+ * then the arguments for Apache Kafka's storage tool.
  */
 public final class FormattedBroker {
     public static void main(String[] arguments) throws Exception {

@@ -3,7 +3,7 @@ import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Locks a file as Apache Kafka locks a log directory, says whether it could, and holds it until standard input ends. */
+/** Locks a file as Apache Kafka locks a log directory, prints the result, and holds the lock until input ends. */
 public class LockHolder {
   public static void main(String[] args) throws Exception {
     FileChannel channel =

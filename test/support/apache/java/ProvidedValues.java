@@ -5,7 +5,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
-/** ProvidedValues FILE TEXTS: a line for each line of TEXTS, with what the config providers of FILE make of it. */
+/** ProvidedValues FILE TEXTS: resolves each line of TEXTS with the config providers of FILE, and prints it. */
 public class ProvidedValues {
   public static void main(String[] arguments) throws Exception {
     Properties properties = new Properties();

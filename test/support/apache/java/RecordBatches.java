@@ -22,8 +22,8 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * Builds and reads record batches with Apache Kafka's own code. One JSON request a line on standard input, one JSON
- * result a line on standard output; bytes are Base64.
+ * Builds and reads record batches with Apache Kafka's own code. Reads one JSON request per line from standard input,
+ * and writes one JSON result per line to standard output. Bytes are Base64.
  */
 public class RecordBatches {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -34,7 +34,7 @@ public final class ToolRunner {
         }
     }
 
-    /** Nothing of a tool may run after its exit, so its thread stops here for good. */
+    /** A tool must not continue after it exits, so its thread blocks here forever. */
     private static void end(int code) {
         status.complete(code);
         while (true) LockSupport.park();
@@ -73,7 +73,7 @@ public final class ToolRunner {
         return code + " " + word(out.toByteArray()) + " " + word(err.toByteArray());
     }
 
-    /** A tool may leave work to the end of its virtual machine: the end of the tool, here. */
+    /** Runs the tool's shutdown hooks when the tool finishes, because the JVM keeps running. */
     private static void runHooks(Set<Thread> others) throws Exception {
         for (Thread hook : List.copyOf(hooks().keySet())) {
             if (others.contains(hook)) continue;

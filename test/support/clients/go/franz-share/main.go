@@ -1,4 +1,4 @@
-// Works off a queue with franz-go: BOOTSTRAP TOPIC COUNT. See share-clients.test.ts for what a job says.
+// Consumes a queue with franz-go: BOOTSTRAP TOPIC COUNT. See share-clients.test.ts for the format of a job.
 package main
 
 import (

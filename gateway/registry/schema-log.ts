@@ -125,8 +125,10 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   async #problemOf(client: Client, topic: KnownTopic | null): Promise<TopicProblem | null> {
     let problem = topic && (await schemaTopicProblem(client, topic));
-    if (this.#isTruncated && topic?.id === this.#topicId && !(await this.#failback.isReplaced(client)))
-      problem ??= truncatedTopic(topic.name);
+    if (this.#isTruncated && topic?.id === this.#topicId && !(await this.#failback.isReplaced(client))) {
+      // A warning about expiry must not hide the truncation.
+      if (problem === null || problem.isIntact) problem = truncatedTopic(topic.name);
+    }
     this.#options.checked?.(problem);
     return problem;
   }

@@ -201,6 +201,9 @@ test('a topic that becomes shorter than what was read is refused', async () => {
   await assert.rejects(one.register('second'), { code: 50001, message: /was truncated/ });
   await one.log.check();
   assert.match(one.problems.at(-1)!, /was truncated/);
+  await setConfig('shorter', 'cleanup.policy', 'delete');
+  await eventually(async () => /can expire/.test(await warningsOf('shorter')), 'the new cleanup policy');
+  await assert.rejects(one.register('second'), { code: 50001, message: /was truncated/ });
   await client.admin.deleteTopic('shorter');
   await client.admin.createTopic({ name: 'shorter', partitions: 1, configs: compacted });
   await one.log.check();

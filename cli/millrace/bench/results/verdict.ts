@@ -56,20 +56,21 @@ export function judge(
   const change = before.median === after.median ? 0 : after.median / before.median - 1;
   const [a, b] = [thinned(beforeRounds), thinned(afterRounds)];
   const facts = { before, after, change, chance: rankTest(a, b) };
-  if (Math.min(a.length, b.length) < 2 || smallestChance(a.length, b.length) > alpha) {
-    return { ...facts, verdict: 'unclear', mayBeWorse: true };
-  }
+  if (Math.min(a.length, b.length) < 2) return { ...facts, verdict: 'unclear', mayBeWorse: true };
   const above = (ratio: number): number => welchTest(beforeRounds, afterRounds, ratio);
+  const ratio = Math.max(large.ratio, 1 + threshold);
+  const [mayBeHigher, mayBeLower] = [above(ratio) > large.alpha, 1 - above(1 / ratio) > large.alpha];
+  const mayBeWorse = isLowerBetter ? mayBeHigher : mayBeLower;
+  // Rounds that are too few for a verdict can still exclude a large regression.
+  if (smallestChance(a.length, b.length) > alpha) return { ...facts, verdict: 'unclear', mayBeWorse };
   // With five rounds, one that overlaps defeats the rank test, and one outlier defeats the t-test, so either may decide.
   const chance = Math.min(facts.chance, 2 * (change > 0 ? 1 - above(1) : above(1)));
   if (chance <= alpha && change !== 0 && Math.abs(change) >= threshold) {
     const isWorse = change > 0 === isLowerBetter;
     return { ...facts, chance, verdict: isWorse ? 'worse' : 'better', mayBeWorse: isWorse };
   }
-  const ratio = Math.max(large.ratio, 1 + threshold);
-  const [mayBeHigher, mayBeLower] = [above(ratio) > large.alpha, 1 - above(1 / ratio) > large.alpha];
   const verdict = mayBeHigher || mayBeLower ? 'unclear' : 'same';
-  return { ...facts, chance, verdict, mayBeWorse: isLowerBetter ? mayBeHigher : mayBeLower };
+  return { ...facts, chance, verdict, mayBeWorse };
 }
 
 function thinned(rounds: readonly number[]): number[] {

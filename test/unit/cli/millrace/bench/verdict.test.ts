@@ -65,10 +65,12 @@ test('a twofold difference is always found with 10% noise, and hardly ever passe
   }
 });
 
-test('fewer than five rounds are inconclusive, and do not exclude a regression', () => {
+test('fewer than five rounds are inconclusive, but two steady ones exclude a large regression', () => {
   for (const rounds of [1, 2, 4]) {
     const { unclear, mayBeWorse } = verdictsOn(1, 0.01, rounds);
-    assert.deepEqual([unclear, mayBeWorse], [trials, trials]);
+    assert.deepEqual([unclear, mayBeWorse], [trials, rounds === 1 ? trials : 0]);
+    assert.equal(verdictsOn(2, 0.1, rounds).mayBeWorse, trials);
+    for (const noise of [0.2, 0.5, 1]) assert.ok(verdictsOn(2, noise, rounds).mayBeWorse > 0.97 * trials);
   }
 });
 

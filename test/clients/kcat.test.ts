@@ -126,13 +126,33 @@ test('kcat lists metadata and looks offsets up', async (t) => {
   assert.equal(await kcat(node, ['-C', '-q', '-t', 'listed', '-p', '1', '-o', '1', '-c', '1', '-f', '%s']), 'b');
 });
 
-test("kcat's transactions are rejected, and the node keeps running", async (t) => {
+test('kcat commits a transaction', async (t) => {
+  if (!requireKcat(t)) return;
+  const properties = {
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+  };
+  const node = await startMillrace({ properties }, t);
+  await kcat(node, ['-P', '-t', 'tx', '-p', '0', '-X', 'transactional.id=t'], 'a\nb\n');
+  const committed = () => consume(node, 'tx', '%s', '-p', '0', '-X', 'isolation.level=read_committed');
+  await until(async () => (await committed()) === 'ab', 'the commit marker is written');
+  await node.stop();
+});
+
+test('kcat finds no transaction coordinator if the state topic needs three replicas on one broker', async (t) => {
   const node = requireKcat(t) ? shared : null;
   if (node === null) return;
-  const args = ['-b', node.bootstrap, '-P', '-t', 'tx', '-X', 'transactional.id=t', '-m', '3'];
-  const { code, stderr } = await runKcat(args, { input: 'a\n' });
-  assert.notEqual(code, 0);
-  assert.match(stderr, /transaction/i);
+  const args = ['-b', node.bootstrap, '-P', '-t', 'tx', '-X', 'transactional.id=t', '-m', '3', '-d', 'eos'];
+  // On a busy machine, kcat can time out before its first response.
+  await until(async () => {
+    const { code, stderr } = await runKcat(args, { input: 'a\n' });
+    assert.notEqual(code, 0);
+    return stderr.includes('COORDINATOR_NOT_AVAILABLE');
+  }, 'kcat gets COORDINATOR_NOT_AVAILABLE');
+  const warning = () => node.lines.find((line) => line.includes('__transaction_state cannot be created'));
+  await until(() => warning() !== undefined, 'the node logs the cause');
+  assert.match(warning()!, /transaction\.state\.log\.replication\.factor\W+3\W+brokers\W+1/);
   await kcat(node, ['-P', '-t', 'after', '-p', '0'], 'a\n');
   assert.equal(await consume(node, 'after', '%s', '-p', '0'), 'a');
   await node.stop();

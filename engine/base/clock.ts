@@ -1,7 +1,7 @@
 import type { TimestampMs } from './brands.ts';
 
 export interface Clock {
-  /** Wall clock. It may go back, and is used only for record timestamps and retention. */
+  /** Wall-clock time, for timestamps that are stored or reported. It can go backward. */
   wallMs(): TimestampMs;
   /** Monotonic milliseconds from an arbitrary origin, with a fraction. All time-outs use it. */
   monotonicMs(): number;

@@ -16,7 +16,7 @@ const neverCopied: readonly (readonly [RegExp, string])[] = [
   [/^millrace\.(restore|mirror)\./, 'it describes a restore or a mirror of the source'],
 ];
 
-/** These make a topic a delayed or retry topic, whose stored records a consumer does not get. */
+/** The configs of delayed and retry topics. Without them, consumers would see pending records. */
 const alwaysCopied = /^(millrace\.delayed\.|millrace\.retry\.|errors\.deadletterqueue\.topic\.name$)/;
 
 /** Throws PatternError. */

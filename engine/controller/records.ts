@@ -62,7 +62,7 @@ export function partitionRecord(
   return { apiKey: recordKey.partition, version, message };
 }
 
-/** Replaces the whole state of a partition. Only this can set its leader epoch. */
+/** Replaces a partition's whole state. Unlike a PartitionChangeRecord, it can set any leader epoch. */
 export function partitionStateRecord(
   topicId: TopicId,
   partitionId: number,

@@ -245,7 +245,7 @@ export class ClassicGroup {
     return chosen;
   }
 
-  /** Chooses a leader among the members that joined: the old one if it did. False: no member joined. */
+  /** Keeps the leader if it has rejoined, and otherwise elects a member that has. Returns false if none has. */
   electJoinedLeader(): boolean {
     const leader = this.leaderId === null ? undefined : this.members.get(this.leaderId);
     if (leader === undefined) return false;

@@ -1,12 +1,11 @@
 /**
- * UTF-8 without TextDecoder, which rejects views of shared memory and whose call overhead dominates for most protocol
- * strings. As in Java, malformed bytes become U+FFFD and lone surrogates are written as '?', so both sides agree on
- * names.
+ * UTF-8 without TextDecoder, whose call overhead dominates for most protocol strings. As in Java, malformed bytes
+ * become U+FFFD and lone surrogates are written as '?', so both sides agree on names.
  */
 const replacement = 0xfffd;
 /** Longest string of the protocol, in bytes. */
 export const maxStringBytes = 0x7fff;
-/** Arguments of one String.fromCharCode call: far below any engine's limit. */
+/** The maximum number of arguments per String.fromCharCode call, far below any engine's limit. */
 const unitsACall = 4096;
 /** Up to this length, concatenating characters one by one is faster than a single call with all of them. */
 const shortBytes = 12;

@@ -51,7 +51,7 @@ type PartitionName = Omit<TieredPartition, 'topic'>;
 export class TierMetadata {
   private readonly options: TierMetadataOptions;
   private loaded = new Catalog();
-  /** For each partition of the topic: the next offset to read, and the end when loading began. */
+  /** The next offset to read in each metadata partition, and its end offset when loading began. */
   private positions: number[] = [];
   private endsAtStart: number[] = [];
   private readonly waiting = new Set<() => void>();
@@ -83,7 +83,7 @@ export class TierMetadata {
     return provenLogStart(this.catalog.deletedRanges(partition), logStartOffset);
   }
 
-  /** The partition of the topic that has the events of `partition`. */
+  /** The metadata partition that stores the events of `partition`. */
   homeOf(partition: PartitionName): number {
     if (!this.isLoaded) throw new TierNotReady(`${remoteMetadataTopic} is not loaded yet`);
     return metadataPartitionOf(partition, this.positions.length);

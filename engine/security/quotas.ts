@@ -9,7 +9,7 @@ import { type QuotaClient, type QuotaLimit, QuotaTable } from './quota-table.ts'
 export class Quotas {
   private readonly table: QuotaTable;
   private readonly cells: QuotaCells;
-  /** Limits that were looked up, until the quotas change. */
+  /** Caches resolved limits until the quotas change. */
   private readonly known = new Map<string, QuotaLimit | null>();
 
   /** Without `lookUp`, quotas of hosts that are given by name rather than by address have no effect. */

@@ -50,7 +50,7 @@ export function guidOf(digest: Buffer): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** The inverse of `guidOf`. Invalid text yields a buffer of the wrong length. */
+/** The inverse of `guidOf`. Decoding stops at the first invalid character. */
 export function digestOfGuid(guid: string): Buffer {
   return Buffer.from(guid.replaceAll('-', ''), 'hex');
 }

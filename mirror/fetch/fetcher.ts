@@ -13,12 +13,15 @@ import { committedBatches } from './fetched-batches.ts';
 import type { MirroredPartition } from './partition.ts';
 import { MirrorSession, type SessionMember } from './session.ts';
 
-/** The source scans the whole session on each fetch, so sessions are kept small, and large ones use a longer wait. */
+/**
+ * Apache Kafka and Millrace before 0.5.0 scan the whole session on each fetch, so sessions are kept small, and large
+ * ones use a longer wait.
+ */
 const sessionSize = { large: 250, max: 500 };
 const fetchWaitMs = { usual: 500, long: 5000 };
 /** The last version in which any client can name a replica ID. */
 const lastFetchWithIds = 14;
-/** Also the size of an append. One that fits a chunk of the shard's arena causes no garbage collection there. */
+/** Also limits each append, so that it fits a chunk of the shard's arena and causes no garbage collection. */
 const partitionMaxBytes = 3 * 1024 * 1024;
 /** Upper bounds of what an append needs besides its batches. */
 const overheadBytes = { request: 512, partition: 64 };
@@ -100,12 +103,12 @@ export class MirrorFetcher {
     return this.members.size;
   }
 
-  /** A new member would have to wait for the end of a long fetch. */
+  /** Whether a partition can be added. During a long poll it cannot, because it would have to wait for the response. */
   get hasRoom(): boolean {
     return this.size < sessionSize.max && this.waitMs === fetchWaitMs.usual;
   }
 
-  /** An idle fetch is sent, waits and returns within this time, during which nothing is known to be missing. */
+  /** The time allowed for the round trip of an idle fetch, during which partitions still count as caught up. */
   get pollMs(): number {
     return 3 * this.waitMs;
   }
@@ -148,7 +151,7 @@ export class MirrorFetcher {
     // Without topic IDs, a topic could be deleted, created and filled again during one long wait.
     this.waitMs = usesIds && this.size >= sessionSize.large ? fetchWaitMs.long : fetchWaitMs.usual;
     const request = {
-      // Every Millrace has topic IDs, and no other source hides records from consumers.
+      // Only Millrace hides delayed records from consumers, and a source without topic IDs is not Millrace.
       replicaId: usesIds ? readerId.mirror : readerId.consumer,
       maxWaitMs: this.waitMs,
       minBytes: 1,
@@ -209,7 +212,7 @@ export class MirrorFetcher {
     partition.quietUntil(this.quietUntilMs);
     partition.beginsCopy(sentMs);
     const found = committedBatches(data.records ?? emptyBytes, member.fetchOffset, highWatermark);
-    // The epochs do not show this if the source has deleted the records in which the two logs differ.
+    // Leader epochs do not reveal a divergence if the source has deleted the diverging records.
     if (found.baseOffset < member.fetchOffset && partition.endOffset > partition.logStartOffset) {
       const message = `The source's records differ from this log from offset ${found.baseOffset} on, as after an unclean election.`;
       return this.stop(member, { kind: 'failed', reason: 'diverged', message, offset: found.baseOffset });

@@ -1,4 +1,4 @@
-/** A survey has only the topics that its user may describe, so a broker can look empty while it has others. */
+/** A survey lists only the topics that the user may describe, so a broker with hidden topics can look empty. */
 
 import type { Client } from '../../client/client.ts';
 import { deniedTopics, listingGaps } from '../../client/listing.ts';

@@ -23,7 +23,7 @@ function quantile(latencies: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))]!;
 }
 
-test('while one directory stalls the p99 of the other is at most twice the undisturbed one', async (t) => {
+test('a stalling directory at most doubles the p99 latency of a healthy one', async (t) => {
   const home = tempDirFor(t, 'millrace-stalls-');
   const [stalling, sound] = ['stalling', 'sound'].map((name) => join(home, name));
   const properties = { 'log.dirs': `${stalling},${sound}`, 'metadata.log.dir': join(home, 'metadata') };

@@ -30,7 +30,10 @@ async function clusterOf(place: BackupDestination, id: string): Promise<string |
   return (await unlessDamaged(place, id))?.clusterId ?? null;
 }
 
-/** Oldest first. `clusterId` null: those of all clusters. Throws CommandError if the cluster has none. */
+/**
+ * Returns the cluster's backup IDs, oldest first, or all IDs if `clusterId` is null. Throws CommandError if the cluster
+ * has no backup.
+ */
 export async function backupIdsOf(place: BackupDestination, clusterId: string | null): Promise<string[]> {
   const ids = await place.backupIds();
   if (clusterId === null) return ids;
@@ -52,8 +55,8 @@ export async function mixedClusters(place: BackupDestination, ids: readonly stri
 }
 
 /**
- * Finds a lost cluster's last backup if the chosen backup belongs to its successor and holds less than half as much.
- * Topics already restored from it are ignored. `wanted` holds the names in `--topics`.
+ * Detects that the chosen backup comes from a rebuilt cluster, and has less than half the data of the lost cluster's
+ * last backup. Topics that were already restored do not count. `wanted` holds the names in `--topics`.
  */
 export async function displacedBackup(
   place: BackupDestination,

@@ -20,7 +20,7 @@ import { anyBroker } from '../topic-descriptions.ts';
  * broker as controller, because each broker forwards requests to the real one.
  */
 const endpointType = { brokers: 1, controllers: 2 } as const;
-/** The first version in which the client chooses what to list, and in which the error codes for that exist. */
+/** The first version with an endpoint type and its error codes. */
 const endpointTypeSince = 1;
 
 /** The controllers as the controller's listener describes them. */

@@ -11,7 +11,7 @@ export interface OtlpSettings {
 const urlForm = /^(https?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?)(\/[\x21-\x7e]*)?$/i;
 const headerForm = /^\s*([\w!#$%&'*+.^`|~-]+)\s*=([\x20-\x7e]*)$/;
 
-/** Null: metrics are not exported. Throws ConfigError; its messages repeat no value, because that may be secret. */
+/** Returns null if the export is disabled. Throws ConfigError, without quoting values, which may be secret. */
 export function otlpSettings(values: ConfigValues): OtlpSettings | null {
   const endpoint = values.text('millrace.metrics.otlp.endpoint');
   if (endpoint === '') return null;

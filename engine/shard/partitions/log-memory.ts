@@ -10,9 +10,9 @@ import { NodeTotal } from '../../threads/node-total.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 
-/** Without new producers, their memory is measured only this often. */
+/** How often producer state is measured while no producers are added. */
 const measureSeconds = 20;
-/** The time at which a producer was seen is rounded down, and up to a tick old. */
+/** A producer's last-seen time is rounded down to seconds, and can lag by one tick. */
 const clockErrorSeconds = 2;
 const warnSeconds = 60;
 /** This many partitions are measured in one step of a slice. */
@@ -113,8 +113,8 @@ export class LogMemory {
   }
 
   /**
-   * Evicts the producers in the oldest eighth of the time that the tables span, once all of that is past the retry
-   * time. A pass over the tables is therefore paid for by many evictions.
+   * Evicts the producers that have been idle for at least seven eighths of the longest idle time, provided that none of
+   * them can still retry. Evicting in bulk amortizes the scan of the tables.
    */
   private *evict(states: readonly ProducerState[]): Generator<void> {
     const { nowSeconds, idleSeconds } = this.producers;

@@ -183,7 +183,7 @@ items:
   - {apiVersion: kafka.strimzi.io/v1, kind: KafkaUser, metadata: {name: bob}, spec: {authentication: {type: scram-sha-512}}}
 `;
 
-test("Strimzi's topics and users are read, and its other resources are named", () => {
+test("Strimzi's topics and users are read, and other resources are reported as skipped", () => {
   mkdirSync(join(home, 'bob'));
   writeFileSync(join(home, 'bob/password'), ' two words\r\n');
   const declared = read(strimzi, home);
@@ -214,7 +214,7 @@ test('a corrupt file is parsed or rejected, and never crashes the command', () =
   );
 });
 
-test('a JSON file with declarations in a folder makes a prune suspect, but a schema file does not', () => {
+test('a skipped JSON file marks a folder as incomplete, unless it is a schema', () => {
   const folder = makeTempDir();
   writeFileSync(join(folder, 'a.yaml'), 'topics: {a: }');
   writeFileSync(join(folder, 'b.json'), '{"topics": {"b": {}}}');

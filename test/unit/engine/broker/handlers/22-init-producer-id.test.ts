@@ -15,7 +15,7 @@ async function init(broker: FakeBroker, version: number, message: object) {
 
 test('every version allocates consecutive IDs with epoch 0', async () => {
   const broker = new FakeBroker();
-  for (let version = 0; version <= 5; version++) {
+  for (let version = 0; version <= 6; version++) {
     assert.deepEqual(await init(broker, version, {}), [0, BigInt(version), 0]);
   }
 });
@@ -56,7 +56,7 @@ test('a transactional ID is validated and passed to its coordinator, with a new 
   );
 });
 
-test('a transactional id that grows too long for a record when it is decoded is invalid', async () => {
+test('a transactional ID is rejected if decoding its invalid UTF-8 makes it too long', async () => {
   const broker = new FakeBroker();
   const noUtf8 = new Uint8Array(12_000).fill(0xff);
   const body = new Writer();

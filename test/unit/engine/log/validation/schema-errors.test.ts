@@ -58,7 +58,7 @@ test('each rejected record is reported with its schema ID', () => {
   assert.equal(out.unknownSchema, messageOf(3));
 });
 
-test('bytes without an id are rejected permanently', () => {
+test('a value without a schema ID gets a non-retriable error', () => {
   for (const value of [Buffer.alloc(0), Buffer.alloc(4), Buffer.from('{"a": 1}'), Buffer.from([1, 0, 0, 0, 2])]) {
     const out = check([schemaRecord(null, withSchema(99)), schemaRecord(null, value)]);
     assert.deepEqual([out.errorCode, out.unknownSchema, out.recordErrors.length], [errorCode.INVALID_RECORD, null, 2]);

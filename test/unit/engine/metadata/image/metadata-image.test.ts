@@ -99,7 +99,7 @@ function drain(records: Iterator<MetadataRecord>, into: MetadataRecord[], max = 
 const steps = fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 });
 
 describe('metadata image', () => {
-  it('keeps the committed and written states equal to their records, even when records are dropped', () => {
+  it('matches a replay of the committed and written records, even after uncommitted ones are dropped', () => {
     fc.assert(
       fc.property(steps, (script) => {
         const fixture = new DecisionFixture();
@@ -156,7 +156,7 @@ describe('metadata image', () => {
     );
   });
 
-  it('handles many configs of one resource in linear time and memory', async () => {
+  it('handles many configs of one resource in linear time', async () => {
     const configs = (count: number): MetadataRecord[] =>
       Array.from({ length: count }, (_, i) => ({
         apiKey: recordKey.config,

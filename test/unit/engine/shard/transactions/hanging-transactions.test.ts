@@ -22,7 +22,7 @@ const orders = {
 const state = { ...orders, name: '__transaction_state', id: 'AAAAAAAAAAAAAAAAAAAAAg', partitions: 1 };
 const longestMs = 900_000;
 
-/** Opens a transaction of the partition's own producer. */
+/** Leaves a transaction open in the partition, with the partition number as its producer ID. */
 async function leaveOpen(disk: SimulatedDisk, partition: number): Promise<void> {
   const log = await openTestLog(disk, logFixture(), { topic: orders.name, partition, topicId: orders.id });
   const producer = { producerId: BigInt(partition), producerEpoch: 3, isTransactional: true, baseSequence: 0 };
@@ -30,7 +30,7 @@ async function leaveOpen(disk: SimulatedDisk, partition: number): Promise<void> 
   await completed((done) => log.close(done));
 }
 
-/** The transactions that the coordinator has recorded for each producer. */
+/** Writes each producer's transaction state to the coordinator's log. */
 async function record(disk: SimulatedDisk, states: ReadonlyMap<number, TransactionState>): Promise<void> {
   const log = await openTestLog(disk, logFixture(), { topic: state.name, partition: 0, topicId: state.id });
   for (const [partition, known] of states) {
@@ -55,7 +55,7 @@ function fetchOf(partition: number): Uint8Array {
   return fetchFrame({ maxWaitMs: 0, minBytes: 1, maxBytes: 1000, isolationLevel: 1, topics }, 12);
 }
 
-/** Shards that have checked every partition, and their open transactions. */
+/** Starts two shards and opens every partition. `open` lists the partitions with an open transaction. */
 async function started(disk: SimulatedDisk) {
   const group = new ShardGroup(2, [orders, state], disk);
   const { partitions, runtime } = new SharedMetadata(group.metadata.describe());

@@ -56,7 +56,7 @@ export async function askLeaders<Item extends TopicPartition, Response extends P
     for (const [name, outcome] of await askOnce(cluster, left, ask, attempts)) outcomes.set(name, outcome);
     left = left.filter((item) => {
       const outcome = outcomes.get(partitionName(item));
-      const isLasting = isError(outcome) && !attempts.areOfUse(outcome, true);
+      const isLasting = isError(outcome) && !attempts.canRetry(outcome, true);
       if (isLasting && endsWithError) throw outcome;
       return isError(outcome) && !isLasting;
     });

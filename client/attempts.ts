@@ -60,19 +60,19 @@ export class Attempts {
    *
    * @param isRepeatable whether the request is safe to execute twice.
    */
-  async anotherAfter(error: unknown, isRepeatable: boolean): Promise<void> {
-    if (!this.areOfUse(error, isRepeatable) || !(await this.another())) throw error;
+  async backOffOrThrow(error: unknown, isRepeatable: boolean): Promise<void> {
+    if (!this.canRetry(error, isRepeatable) || !(await this.another())) throw error;
   }
 
   /** Whether `error` is retriable. */
-  areOfUse(error: unknown, isRepeatable: boolean): boolean {
+  canRetry(error: unknown, isRepeatable: boolean): boolean {
     if (!(error instanceof KafkaError && perhapsNotYetKnown.has(error.code)))
-      return isWorthAnother(error, isRepeatable);
+      return isRetriableError(error, isRepeatable);
     return this.elapsedMs < unknownForMs;
   }
 }
 
-function isWorthAnother(error: unknown, isRepeatable: boolean): boolean {
+function isRetriableError(error: unknown, isRepeatable: boolean): boolean {
   if (error instanceof KafkaError) return error.isRetriable;
   if (!(error instanceof NoResponse)) return false;
   return error.reason === 'unreachable' || (isRepeatable && error.isDisconnected);

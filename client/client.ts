@@ -100,7 +100,7 @@ export class Client implements AsyncDisposable {
         if (!(await attempts.another())) return response;
       } catch (error) {
         this.forget(options);
-        await attempts.anotherAfter(error, isRepeatable);
+        await attempts.backOffOrThrow(error, isRepeatable);
       }
     }
   }

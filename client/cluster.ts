@@ -82,7 +82,7 @@ export class KnownCluster implements AsyncDisposable {
     this.settings = { ...defaultSettings, ...Object.fromEntries(given) };
     this.isOfControllers = bootstrapControllers !== undefined;
     this.authenticate = authenticate;
-    this.tls = tls && madeOnce(async () => new TlsClient(await tls()));
+    this.tls = tls && memoizeAsync(async () => new TlsClient(await tls()));
     this.bootstrap = parseAddresses(bootstrap ?? bootstrapControllers ?? '');
     this.connections = this.openConnections();
   }
@@ -296,7 +296,7 @@ async function canonicalized(addresses: readonly Address[]): Promise<Address[]> 
 }
 
 /** Memoizes an asynchronous factory. Failures are not cached. */
-function madeOnce<T>(make: () => Promise<T>): () => Promise<T> {
+function memoizeAsync<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => {
     made ??= make().catch((error: unknown) => {

@@ -12,7 +12,7 @@ import type { NamedHeader, ReadRecord } from './read-records.ts';
 import { readStored } from './read-stored.ts';
 
 /** A position in a dead-letter topic. */
-export interface LetterPlace {
+export interface DeadLetterPosition {
   readonly partition: number;
   readonly offset: number;
 }
@@ -25,7 +25,7 @@ export interface FailedRecord {
 }
 
 /** Fields missing from the letter's headers are null. */
-export interface StoredLetter extends LetterPlace, FailedRecord {
+export interface StoredLetter extends DeadLetterPosition, FailedRecord {
   /** The dead-letter topic. */
   readonly topic: string;
   readonly timestampMs: number;
@@ -49,7 +49,11 @@ export interface StoredLetter extends LetterPlace, FailedRecord {
 }
 
 /** The letters of one partition, from an offset on. */
-export async function* lettersIn(client: Client, topic: string, from: LetterPlace): AsyncGenerator<StoredLetter> {
+export async function* lettersIn(
+  client: Client,
+  topic: string,
+  from: DeadLetterPosition,
+): AsyncGenerator<StoredLetter> {
   for await (const record of readStored(client, { topic, partition: from.partition }, from.offset)) {
     yield letterOf(record);
   }
@@ -59,7 +63,7 @@ export async function* lettersIn(client: Client, topic: string, from: LetterPlac
 export async function* lettersOf(
   client: Client,
   topic: KnownTopic,
-  from: LetterPlace = { partition: 0, offset: 0 },
+  from: DeadLetterPosition = { partition: 0, offset: 0 },
 ): AsyncGenerator<StoredLetter> {
   for (const { partition } of topic.partitions) {
     if (partition < from.partition) continue;
@@ -68,7 +72,7 @@ export async function* lettersOf(
 }
 
 /** Throws RangeError if there is no such letter. */
-export async function letterAt(client: Client, topic: KnownTopic, place: LetterPlace): Promise<StoredLetter> {
+export async function letterAt(client: Client, topic: KnownTopic, place: DeadLetterPosition): Promise<StoredLetter> {
   if (topic.partitions.some(({ partition }) => partition === place.partition)) {
     const { value: letter } = await lettersIn(client, topic.name, place).next();
     if (letter?.offset === place.offset) return letter;

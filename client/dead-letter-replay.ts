@@ -2,7 +2,7 @@
 import { errorCode } from '../engine/protocol/errors.ts';
 import { partitionName } from './ask-leaders.ts';
 import type { Client } from './client.ts';
-import { type LetterPlace, letterAt, lettersOf, type StoredLetter, sizeOfRecord } from './dead-letter-format.ts';
+import { type DeadLetterPosition, letterAt, lettersOf, type StoredLetter, sizeOfRecord } from './dead-letter-format.ts';
 import { noteRecord, replaysTopic } from './dead-letter-notes.ts';
 import { Duplicates, LetterSources } from './dead-letter-sources.ts';
 import { isInternalName, ReplayTargets } from './dead-letter-targets.ts';
@@ -12,7 +12,7 @@ import { type PlacedRecord, TransactionWriter } from './transaction-writer.ts';
 
 export interface ReplayOptions {
   /** The letters to replay. Defaults to all. */
-  readonly only?: readonly LetterPlace[] | undefined;
+  readonly only?: readonly DeadLetterPosition[] | undefined;
   readonly group?: string | undefined;
   /** Overrides the destination topic. */
   readonly to?: string | undefined;
@@ -24,7 +24,7 @@ export interface ReplayOptions {
   readonly dryRun?: boolean | undefined;
 }
 
-export interface SkippedLetter extends LetterPlace {
+export interface SkippedLetter extends DeadLetterPosition {
   readonly reason: string;
 }
 
@@ -40,7 +40,7 @@ export interface ReplayOutcome {
 }
 
 interface Pending {
-  readonly place: LetterPlace;
+  readonly place: DeadLetterPosition;
   readonly record: PlacedRecord;
   readonly notes: readonly PlacedRecord[];
 }

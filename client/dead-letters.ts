@@ -7,8 +7,8 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
 import {
+  type DeadLetterPosition,
   type FailedRecord,
-  type LetterPlace,
   letterAt,
   lettersOf,
   type StoredLetter,
@@ -31,12 +31,12 @@ export interface LetterSearch {
   readonly group?: string | undefined;
   readonly limit?: number | undefined;
   /** The previous page's `next`. */
-  readonly from?: LetterPlace | undefined;
+  readonly from?: DeadLetterPosition | undefined;
 }
 
 export interface LetterPage {
   readonly letters: DeadLetter[];
-  readonly next: LetterPlace | null;
+  readonly next: DeadLetterPosition | null;
 }
 
 export interface DeadLetterTopics {
@@ -112,7 +112,7 @@ export async function listDeadLetters(client: Client, name: string, search: Lett
 export async function readDeadLetter(
   client: Client,
   name: string,
-  place: LetterPlace,
+  place: DeadLetterPosition,
 ): Promise<{ letter: DeadLetter; record: FailedRecord | null }> {
   const topic = await client.admin.topic(name);
   const sources = new LetterSources(client);

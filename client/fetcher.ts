@@ -154,7 +154,7 @@ export class RecordFetcher implements AsyncDisposable {
   private begin(): void {
     const idle = [...this.sources.values()].filter(({ isBusy }) => !isBusy);
     const unplaced = idle.filter(({ from }) => typeof from !== 'number');
-    if (unplaced.length > 0) this.work(unplaced, () => this.place(unplaced));
+    if (unplaced.length > 0) this.work(unplaced, () => this.resolveOffsets(unplaced));
     for (const source of idle) {
       if (typeof source.from === 'number' && source.leader === null) this.work([source], () => this.locate(source));
     }
@@ -185,7 +185,7 @@ export class RecordFetcher implements AsyncDisposable {
     this.cluster.forgetTopic(source.topic);
     source.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
     try {
-      await source.attempts.anotherAfter(error, true);
+      await source.attempts.backOffOrThrow(error, true);
     } catch (failure) {
       if (this.isCurrent(source)) this.failure ??= failure;
     }
@@ -196,7 +196,7 @@ export class RecordFetcher implements AsyncDisposable {
     return this.sources.get(partitionName(source)) === source;
   }
 
-  private async place(sources: readonly Source[]): Promise<Rejections> {
+  private async resolveOffsets(sources: readonly Source[]): Promise<Rejections> {
     const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as Place }));
     const found = await allOrError(listOffsets(this.cluster, requests, this.settings.isolation, true));
     // Fall back to the end offset if no record is that recent.

@@ -43,7 +43,7 @@ export class GroupMember implements AsyncDisposable {
   private readonly settings: GroupSettings;
   private memberId = '';
   private generation = noGeneration;
-  private isToJoin = true;
+  private needsRejoin = true;
   private usedAtMs = 0;
   private beat: NodeJS.Timeout | null = null;
   /** The partition counts behind the current assignment. Null unless this member is the group leader. */
@@ -58,7 +58,7 @@ export class GroupMember implements AsyncDisposable {
   }
 
   get mustJoin(): boolean {
-    return this.isToJoin;
+    return this.needsRejoin;
   }
 
   /** Records a poll. The member leaves the group after `rebalanceTimeoutMs` without one. */
@@ -68,7 +68,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Joins the group and returns the assignment. Throws KafkaError or NoResponse. */
   async join(topics: readonly string[]): Promise<TopicPartition[]> {
-    this.stopBeats();
+    this.stopHeartbeats();
     const attempts = this.cluster.attempts(Number.POSITIVE_INFINITY);
     for (let restarts = 0; ; restarts++) {
       // Two restarts are normal: one to obtain the member ID, and one for a concurrent rebalance.
@@ -76,13 +76,13 @@ export class GroupMember implements AsyncDisposable {
       try {
         const assignment = await this.joinOnce(topics);
         if (assignment === null) continue;
-        this.isToJoin = false;
+        this.needsRejoin = false;
         this.use();
-        this.scheduleBeat();
+        this.scheduleHeartbeat();
         return assignment;
       } catch (error) {
         this.cluster.forgetCoordinator('group', this.settings.group);
-        await attempts.anotherAfter(error, true);
+        await attempts.backOffOrThrow(error, true);
       }
     }
   }
@@ -96,9 +96,9 @@ export class GroupMember implements AsyncDisposable {
 
   /** Revokes the assignment to trigger a rejoin, after the subscription or partition counts have changed. */
   endAssignment(): void {
-    if (this.isToJoin) return;
-    this.isToJoin = true;
-    this.stopBeats();
+    if (this.needsRejoin) return;
+    this.needsRejoin = true;
+    this.stopHeartbeats();
     this.onEnded();
   }
 
@@ -150,7 +150,7 @@ export class GroupMember implements AsyncDisposable {
    * return soon.
    */
   async close(): Promise<void> {
-    this.stopBeats();
+    this.stopHeartbeats();
     try {
       if (this.memberId !== '' && this.settings.instanceId === null) await this.leave();
     } finally {
@@ -176,7 +176,7 @@ export class GroupMember implements AsyncDisposable {
       } catch (error) {
         if (error instanceof KafkaError && error.code === errorCode.REBALANCE_IN_PROGRESS) throw error;
         this.cluster.forgetCoordinator('group', this.settings.group);
-        await attempts.anotherAfter(error, true);
+        await attempts.backOffOrThrow(error, true);
       }
     }
   }
@@ -198,7 +198,7 @@ export class GroupMember implements AsyncDisposable {
       this.memberId = joined.memberId;
       return null;
     }
-    if (this.mustStartOver(joined.errorCode)) return null;
+    if (this.requiresRejoin(joined.errorCode)) return null;
     throwIfError(joined.errorCode, `joining group ${group}`);
     this.memberId = joined.memberId;
     this.generation = joined.generationId;
@@ -211,12 +211,12 @@ export class GroupMember implements AsyncDisposable {
       protocolName: joined.protocolName,
       assignments: isLeader ? await this.assign(joined) : [],
     });
-    if (this.mustStartOver(synced.errorCode)) return null;
+    if (this.requiresRejoin(synced.errorCode)) return null;
     throwIfError(synced.errorCode, `getting partitions of group ${group}`);
     return assignedPartitions(synced.assignment);
   }
 
-  private mustStartOver(code: number): boolean {
+  private requiresRejoin(code: number): boolean {
     if (memberIsGone.has(code)) this.forgetMember();
     return memberIsGone.has(code) || code === errorCode.REBALANCE_IN_PROGRESS;
   }
@@ -242,17 +242,17 @@ export class GroupMember implements AsyncDisposable {
     return new Map(there.map(({ name, partitions }) => [name ?? '', partitions.length]));
   }
 
-  private stopBeats(): void {
+  private stopHeartbeats(): void {
     clearTimeout(this.beat ?? undefined);
     this.beat = null;
   }
 
-  private scheduleBeat(): void {
+  private scheduleHeartbeat(): void {
     const beat: NodeJS.Timeout = setTimeout(async () => {
       const goesOn = await this.heartbeat();
       // The member may have rejoined or closed during the heartbeat.
       if (this.beat !== beat) return;
-      if (goesOn) this.scheduleBeat();
+      if (goesOn) this.scheduleHeartbeat();
       else this.endAssignment();
     }, this.settings.heartbeatMs);
     this.beat = beat;
@@ -268,7 +268,7 @@ export class GroupMember implements AsyncDisposable {
       }
       const coordinator = await this.coordinator();
       const response = await coordinator.call(apiKey.Heartbeat, { ...this.identity(), generationId: this.generation });
-      if (this.mustStartOver(response.errorCode)) return false;
+      if (this.requiresRejoin(response.errorCode)) return false;
       throwIfError(response.errorCode, `group ${group}`);
       return true;
     } catch (error) {

@@ -195,7 +195,7 @@ export class Producer implements AsyncDisposable {
     const attempts = this.cluster.attempts();
     try {
       while (this.cluster.lastKnown(topic) === null) {
-        await this.cluster.topic(topic, true).catch((error) => attempts.anotherAfter(error, true));
+        await this.cluster.topic(topic, true).catch((error) => attempts.backOffOrThrow(error, true));
       }
       this.unplaced.delete(topic);
       for (const entry of entries) this.enqueue(topic, entry);
@@ -379,7 +379,7 @@ export class Producer implements AsyncDisposable {
     try {
       if (startsOver && (await batch.attempts.another())) accumulator.putBack({ ...batch, bytes: null });
       else {
-        await batch.attempts.anotherAfter(error, true);
+        await batch.attempts.backOffOrThrow(error, true);
         accumulator.putBack({ ...batch, isUncertain });
       }
     } catch (failure) {

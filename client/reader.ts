@@ -33,7 +33,7 @@ export interface PollOptions {
   readonly maxRecords?: number;
 }
 
-type ReadPlace = TopicPartition & { readonly from: number | Place };
+type StartPosition = TopicPartition & { readonly from: number | Place };
 
 /** The defaults of Apache Kafka's consumer. */
 const defaultFetch: FetchSettings = {
@@ -152,7 +152,7 @@ export class RecordReader implements AsyncDisposable {
     try {
       if (!this.cluster.signal.aborted) await this.autoCommit(0);
     } finally {
-      this.tellRevoked();
+      this.notifyRevoked();
       await Promise.all([this.fetcher.close(), this.member?.close()]);
     }
   }
@@ -161,7 +161,7 @@ export class RecordReader implements AsyncDisposable {
     return this.close();
   }
 
-  private tellRevoked(): void {
+  private notifyRevoked(): void {
     const { assigned } = this;
     if (this.member !== null && assigned.length > 0) this.settings.onRevoked?.(assigned);
   }
@@ -173,7 +173,7 @@ export class RecordReader implements AsyncDisposable {
       await this.commit();
     } catch (error) {
       // The partitions were reassigned, and their new owner resumes from the last commit.
-      if (!(error instanceof KafkaError) || !isOfPast.has(error.code)) throw error;
+      if (!(error instanceof KafkaError) || !staleGenerationErrors.has(error.code)) throw error;
     }
   }
 
@@ -241,7 +241,7 @@ export class RecordReader implements AsyncDisposable {
           }
           break;
         } catch (error) {
-          await attempts.anotherAfter(error, true);
+          await attempts.backOffOrThrow(error, true);
         }
       }
     }
@@ -252,7 +252,7 @@ export class RecordReader implements AsyncDisposable {
     if (!isSame) member.endAssignment();
     if (!member.mustJoin) return;
     await this.autoCommit(0);
-    this.tellRevoked();
+    this.notifyRevoked();
     this.fetcher.assign([]);
     const assigned = await member.join(topics);
     this.fetcher.assign(await this.places(assigned));
@@ -262,7 +262,7 @@ export class RecordReader implements AsyncDisposable {
   /** Partitions without an explicit position resume from the group's committed offsets. */
   private async places(
     partitions: readonly (TopicPartition & { readonly from?: number | Place })[],
-  ): Promise<ReadPlace[]> {
+  ): Promise<StartPosition[]> {
     const open = partitions.filter(({ from }) => from === undefined);
     const committed = (await this.member?.committed(open)) ?? [];
     const offsets = new Map(committed.map((each) => [partitionName(each), each.offset]));
@@ -270,7 +270,7 @@ export class RecordReader implements AsyncDisposable {
   }
 }
 
-const isOfPast: ReadonlySet<number> = new Set([
+const staleGenerationErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_MEMBER_ID,
   errorCode.ILLEGAL_GENERATION,
   errorCode.REBALANCE_IN_PROGRESS,

@@ -16,7 +16,7 @@ interface OpenRequest extends Request {
 let show: (request: OpenRequest) => void;
 
 /** Asks the user to confirm an action, and resolves to the answer. */
-export function agreed(request: Request): Promise<boolean> {
+export function confirmAction(request: Request): Promise<boolean> {
   return new Promise((respond) => show({ ...request, respond }));
 }
 

@@ -13,7 +13,7 @@ import { AddedFault } from './added-fault.ts';
 import { announceAdvance, forgetClock } from './advanced-clocks.ts';
 import type { BrokerClock, ExpelOptions, FaultRule, Faults, MoveOptions } from './fault-types.ts';
 import type { Member } from './member.ts';
-import { connected, everyNodeKnows, waitUntil } from './talk.ts';
+import { connected, waitForMetadataPropagation, waitUntil } from './talk.ts';
 
 /** Bounded because every client request is matched against all rules. */
 const maxRules = 1000;
@@ -140,7 +140,7 @@ export class ClusterFaults implements Faults, BrokerClock {
   /** Waits until the reachable nodes know each other, and are in the ISRs of their partitions. */
   private async untilInSync(): Promise<void> {
     if (!this.hasMajority) return;
-    await everyNodeKnows(this.reachable, []);
+    await waitForMetadataPropagation(this.reachable, []);
     const running = this.reachable.map(({ id }) => id);
     await this.untilAll((client, node) => pendingIsrExpansion(client, node, running));
   }

@@ -9,7 +9,7 @@ import { guardHome, newHome, removeHome } from './home.ts';
 import { Member } from './member.ts';
 import { RefusedStart } from './node-process.ts';
 import { directoryOf, embeddedProperties, givenProperties, type NodePlace } from './properties.ts';
-import { createTopics, everyNodeKnows, groupIsStable, produce, readTopic } from './talk.ts';
+import { createTopics, groupIsStable, produce, readTopic, waitForMetadataPropagation } from './talk.ts';
 import type { Broker, ClusterOptions, GroupOptions, NewRecord, ReadOptions, StoredRecord, Topics } from './types.ts';
 
 const maxNodes = 16;
@@ -45,7 +45,7 @@ export class EmbeddedCluster implements Broker {
         // A single node does not need its controller port in advance.
         if (nodes > 1) await Promise.all(cluster.nodes.map((node) => node.holdControllerPort()));
         await Promise.all(cluster.nodes.map((node) => node.start()));
-        await everyNodeKnows(cluster.nodes, []);
+        await waitForMetadataPropagation(cluster.nodes, []);
         // A persistent directory may already contain the topics.
         await createTopics(cluster.nodes, topics, home === null);
         return cluster;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clearTimeout, setTimeout } from '../client/timers.ts';
-import type { EmbeddedOrder, EmbeddedReport } from '../engine/base/embedded.ts';
+import type { EmbeddedCommand, EmbeddedReport } from '../engine/base/embedded.ts';
 import { nodeProgram } from './installation.ts';
 
 type Serving = Extract<EmbeddedReport, { kind: 'serving' }>;
@@ -66,7 +66,7 @@ export class NodeProcess {
   }
 
   /** Resolves when the node is ready. Rejects with RefusedStart. */
-  async start(order: Extract<EmbeddedOrder, { kind: 'start' }>): Promise<Serving> {
+  async start(order: Extract<EmbeddedCommand, { kind: 'start' }>): Promise<Serving> {
     const serving = this.order(order, 'serving');
     this.lastOrder = Promise.allSettled([serving]);
     const report = await serving;
@@ -89,7 +89,7 @@ export class NodeProcess {
   }
 
   private async order<Kind extends EmbeddedReport['kind']>(
-    order: EmbeddedOrder,
+    order: EmbeddedCommand,
     response: Kind,
   ): Promise<Extract<EmbeddedReport, { kind: Kind }>> {
     const { child } = this;
@@ -144,7 +144,7 @@ export class NodeProcess {
     this.child.ref();
   }
 
-  private send(order: EmbeddedOrder): void {
+  private send(order: EmbeddedCommand): void {
     // Send errors are ignored, because the exit event reports a dead node.
     this.child.send(order, () => {});
   }

@@ -61,7 +61,7 @@ export async function createTopics(nodes: readonly ClusterNode[], topics: Topics
     }),
   );
   const names = wanted.map(([name]) => name);
-  await everyNodeKnows(nodes, names);
+  await waitForMetadataPropagation(nodes, names);
 }
 
 function running(nodes: readonly ClusterNode[]): ClusterNode[] {
@@ -69,7 +69,10 @@ function running(nodes: readonly ClusterNode[]): ClusterNode[] {
 }
 
 /** Waits until every node's own metadata lists all the other nodes and the topics. */
-export async function everyNodeKnows(nodes: readonly ClusterNode[], topics: readonly string[]): Promise<void> {
+export async function waitForMetadataPropagation(
+  nodes: readonly ClusterNode[],
+  topics: readonly string[],
+): Promise<void> {
   const expected = running(nodes);
   // A single node already knows itself and the topics that it created.
   if (expected.length === 1) return;

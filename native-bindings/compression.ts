@@ -125,7 +125,7 @@ function makeCompression(bindings: Bindings): Compression {
 
     decompressOldLz4: (bytes, maxBytes) => lz4Decompress(withLz4HeaderSum(bytes), maxBytes, bindings),
 
-    decompressBriefly(codec: CompressionCodec, bytes: Uint8Array): Uint8Array {
+    decompressBounded(codec: CompressionCodec, bytes: Uint8Array): Uint8Array {
       if (bindings.inflatesBriefly(codec)) return inflateBriefly(codec, bytes);
       if (bytes.length > batchLimits.inlineInflateBytes) {
         throw new CompressionError('too-large', `${bytes.length} bytes, compressed`);

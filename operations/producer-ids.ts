@@ -38,7 +38,8 @@ export async function advanceProducerIds(
   throwIfError(created.topics[0]!.errorCode, `topic ${name}`, created.topics[0]!.errorMessage);
   try {
     // A broker discards its block of ids when it sees the topic.
-    for (const node of await client.admin.nodes()) await withRetries(() => assertKnows(client, node, name), retries);
+    for (const node of await client.admin.nodes())
+      await withRetries(() => assertTopicKnown(client, node, name), retries);
     await client.admin.deleteTopic(name);
     return null;
   } catch (error) {
@@ -47,7 +48,7 @@ export async function advanceProducerIds(
   }
 }
 
-async function assertKnows(client: Client, node: number, name: string): Promise<void> {
+async function assertTopicKnown(client: Client, node: number, name: string): Promise<void> {
   const { topics } = await client.call(
     apiKey.Metadata,
     { topics: [{ name }], allowAutoTopicCreation: false },

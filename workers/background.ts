@@ -22,7 +22,7 @@ import type { BatchJobs } from '../engine/replica/host.ts';
 import { NodeTotal } from '../engine/threads/node-total.ts';
 import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
-import type { CleaningOrder, CleanLogTask } from './jobs/clean-log.ts';
+import type { CleaningCommand, CleanLogTask } from './jobs/clean-log.ts';
 import type { ValidateDeepTask } from './jobs/validate-deep.ts';
 import type { PatternResult, PatternTask } from './patterns.ts';
 import { threadModuleUrl } from './thread-module-url.ts';
@@ -111,7 +111,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   ): CleaningJob {
     const state = this.directoryStates.get(root) ?? new SharedArrayBuffer(4);
     const { port1: ours, port2: port } = new MessageChannel();
-    const order = (message: CleaningOrder): void => ours.postMessage(message);
+    const order = (message: CleaningCommand): void => ours.postMessage(message);
     ours.on('message', (cleaned: CleanedSegment) => replace(cleaned, (verdict) => order({ kind: 'verdict', verdict })));
     const ended = (report: CleaningReport): void => {
       ours.close();

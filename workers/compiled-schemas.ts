@@ -2,13 +2,13 @@ import { payloadLimits } from '../engine/base/payload-limits.ts';
 import type { SchemaIds, SchemaName } from '../engine/base/schema-ids.ts';
 import { doWithin } from '../engine/io/time-limit.ts';
 import { describeSchema } from '../engine/protocol/records/schema-reference.ts';
-import { compileMisfits } from '../gateway/payload-checks/compile.ts';
-import type { FindMisfit } from '../gateway/payload-checks/misfit.ts';
+import { compileValidator } from '../gateway/payload-checks/compile.ts';
 import { SchemaRequests } from '../gateway/payload-checks/schema-requests.ts';
 import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-responses.ts';
+import type { PayloadValidator } from '../gateway/payload-checks/schema-violation.ts';
 
 export interface CompiledSchema {
-  readonly findMisfit: FindMisfit;
+  readonly findMisfit: PayloadValidator;
   readonly fingerprint: string | null;
   readonly textBytes: number;
 }
@@ -75,9 +75,9 @@ export class CompiledSchemas {
 function compile(response: Extract<SchemaResponse, { kind: 'schema' | 'unusable' }>): CompiledSchema {
   if (response.kind === 'unusable') return unusable(response.reason, null);
   const { content, dependencies, fingerprint, textBytes } = response.stored;
-  let findMisfit: FindMisfit | undefined;
+  let findMisfit: PayloadValidator | undefined;
   try {
-    if (!doWithin(payloadLimits.compileMs, () => (findMisfit = compileMisfits(content, dependencies))))
+    if (!doWithin(payloadLimits.compileMs, () => (findMisfit = compileValidator(content, dependencies))))
       return unusable('it takes too long to read', response.stored);
   } catch (error) {
     return unusable((error as Error).message, response.stored);

@@ -3,7 +3,7 @@
  * parent program (embed/) spawns this process, which exits with it.
  */
 import { rmSync } from 'node:fs';
-import type { EmbeddedOrder, EmbeddedReport } from '../engine/base/embedded.ts';
+import type { EmbeddedCommand, EmbeddedReport } from '../engine/base/embedded.ts';
 import { withAddresses } from '../engine/coordinator/addresses.ts';
 import { exitStatus } from '../engine/coordinator/exit.ts';
 import { Node } from '../engine/coordinator/node.ts';
@@ -22,7 +22,7 @@ import { controlCodec } from './control-codec.ts';
 import { runShardWith } from './shard.ts';
 import { threadModuleUrl } from './thread-module-url.ts';
 
-type StartOrder = Extract<EmbeddedOrder, { kind: 'start' }>;
+type StartCommand = Extract<EmbeddedCommand, { kind: 'start' }>;
 
 /** Files may still be written while they are removed. */
 const removalTries = 20;
@@ -47,7 +47,7 @@ let faults: NodeFaults | undefined;
 let home: string | null = null;
 let controllerPort: HeldPort | undefined;
 
-process.on('message', (order: EmbeddedOrder) => {
+process.on('message', (order: EmbeddedCommand) => {
   if (order.kind === 'stop') stop();
   else if (order.kind === 'refreshFaults') void refreshFaults();
   else (order.kind === 'hold' ? hold() : start(order)).catch(refuse);
@@ -74,7 +74,7 @@ async function hold(): Promise<void> {
   report({ kind: 'held', port: controllerPort.port });
 }
 
-async function start(order: StartOrder): Promise<void> {
+async function start(order: StartCommand): Promise<void> {
   home = order.home;
   const { logLevel, newClusterId } = order;
   const properties = new Map(Object.entries(order.properties));

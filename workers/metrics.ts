@@ -86,7 +86,7 @@ class MetricsThread {
     };
     note();
     this.timer = setInterval(note, noteIntervalMs);
-    port.on('message', (command: MetricsCommand) => this.obey(command));
+    port.on('message', (command: MetricsCommand) => this.handleCommand(command));
     if (task.listener === null) this.report({ kind: 'listening', ports: [] });
     else this.listen(task.listener);
     // An export error terminates the thread, which is then restarted.
@@ -147,7 +147,7 @@ class MetricsThread {
     if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(respondsTo));
     // Drain pending messages first, because they may carry shared memory that rows already refer to.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
-      this.obey(next.message as MetricsCommand);
+      this.handleCommand(next.message as MetricsCommand);
     }
     return renderMetrics(this.source, processNumbers(this.task.startedAtMs), now());
   }
@@ -159,7 +159,7 @@ class MetricsThread {
     return { status, contentType: 'application/json; charset=utf-8', body: `${JSON.stringify(health)}\n` };
   }
 
-  private obey(command: MetricsCommand): void {
+  private handleCommand(command: MetricsCommand): void {
     if (command.kind === 'close') this.close();
     else for (const segment of command.segments) this.source.metadata.addSegment(segment);
   }

@@ -13,7 +13,7 @@ import type {
 import { errorCode } from '../engine/protocol/errors.ts';
 import { RecordCursor } from '../engine/protocol/records/record-cursor.ts';
 import { describeSchema, type RecordPart, SchemaReference } from '../engine/protocol/records/schema-reference.ts';
-import type { FindMisfit } from '../gateway/payload-checks/misfit.ts';
+import type { PayloadValidator } from '../gateway/payload-checks/schema-violation.ts';
 import { CompiledSchemas } from './compiled-schemas.ts';
 
 /** Why a batch is refused as a whole. */
@@ -88,10 +88,10 @@ class Part {
   private readonly reference: SchemaReference;
   /** The schemas that the records refer to, by ID or GUID string. */
   private readonly named = new Map<number | string, SchemaName>();
-  private readonly comparisons = new Map<number | string, FindMisfit>();
+  private readonly comparisons = new Map<number | string, PayloadValidator>();
   /** Most batches have one schema. */
   private last: SchemaName | null = null;
-  private lastComparison: FindMisfit | undefined;
+  private lastComparison: PayloadValidator | undefined;
 
   constructor(part: RecordPart, subject: string) {
     this.reference = new SchemaReference(part);
@@ -158,7 +158,7 @@ function keyOf(schema: SchemaName): number | string {
   return typeof schema === 'number' ? schema : describeSchema(schema);
 }
 
-function reasonFor(misfit: string, find: FindMisfit, content: Buffer, indexes: Buffer | null): string | null {
+function reasonFor(misfit: string, find: PayloadValidator, content: Buffer, indexes: Buffer | null): string | null {
   let reason: string | null;
   try {
     reason = find(content, indexes);

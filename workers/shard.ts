@@ -26,7 +26,7 @@ import type { BindError } from '../engine/io/net/bind-error.ts';
 import { connect } from '../engine/io/net/connect.ts';
 import { closeOffered } from '../engine/io/net/hand-over.ts';
 import { addressOfHost } from '../engine/io/net/host-lookup.ts';
-import { type AcceptOptions, adopt, listen, receive, takeBack } from '../engine/io/net/listener.ts';
+import { type AcceptOptions, adopt, listen, receive, reclaim } from '../engine/io/net/listener.ts';
 import { threadSockets, wakeThread } from '../engine/io/net/native-sockets.ts';
 import { handshakeFailed, ThreadTls } from '../engine/io/net/thread-tls.ts';
 import { fetchToken } from '../engine/io/oauth-token.ts';
@@ -140,7 +140,7 @@ class ShardThread {
     });
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);
     this.pulseTimer = setInterval(() => this.beat(), limits.pulseIntervalMs);
-    task.port.on('message', (command: ShardCommand) => this.obey(command));
+    task.port.on('message', (command: ShardCommand) => this.handleCommand(command));
     this.report({ kind: 'ready', threadId });
     collectWhenIdle();
   }
@@ -225,7 +225,7 @@ class ShardThread {
     this.descriptors.shrinkTo(Math.floor((this.task.descriptorBudget * homeShards) / runningShards));
   }
 
-  private obey(command: ShardCommand): void {
+  private handleCommand(command: ShardCommand): void {
     switch (command.kind) {
       case 'segments':
         this.shard.addSegments(command.segments);
@@ -275,7 +275,7 @@ class ShardThread {
       case 'releaseSlots':
       case 'adoptSlots':
       case 'sampleTraffic':
-        this.shard.handoffs.obey(command, (report) => this.report(report));
+        this.shard.handoffs.handleCommand(command, (report) => this.report(report));
         break;
       case 'close':
         this.close();
@@ -291,7 +291,7 @@ class ShardThread {
           port,
           reusePort,
           backlog,
-          ...this.entrance(name, (transport) => this.shard.accept(transport, name)),
+          ...this.acceptOptions(name, (transport) => this.shard.accept(transport, name)),
           failed: (error) => this.clientLog.warn({ err: error, listener: name }, 'a connection could not be accepted'),
           handOver: {
             isWanted: () => this.shard.connections.isOverShare(this.shard.metadata.placement.shardsInUse),
@@ -303,18 +303,18 @@ class ShardThread {
     );
   }
 
-  private entrance(listener: string, accept: AcceptOptions['accept']): AcceptOptions {
+  private acceptOptions(listener: string, accept: AcceptOptions['accept']): AcceptOptions {
     return { accept, tls: this.tls.serverOf(listener) };
   }
 
   private handOver(offer: number, address: string, listener: string): void {
     const { connections } = this.shard;
     const entry = connections.enter(address, listener);
-    const entrance = this.entrance(listener, (transport) => this.shard.accept(transport, listener, entry));
+    const entrance = this.acceptOptions(listener, (transport) => this.shard.accept(transport, listener, entry));
     if (entry === 'served') this.report({ kind: 'handOver', offer, address, listener });
     else if (entry === 'refused') closeOffered(offer);
     // The connection waits on the shard that accepted it.
-    else if (!takeBack(offer, address, entrance)) {
+    else if (!reclaim(offer, address, entrance)) {
       connections.leave(address, entry);
     }
   }
@@ -323,7 +323,7 @@ class ShardThread {
     const entry = this.shard.connections.enter(address, listener);
     if (entry === 'refused') socket.destroy();
     else if (entry !== 'served' || !this.send(socket, address, listener)) {
-      const entrance = this.entrance(listener, (transport) => this.shard.accept(transport, listener, entry));
+      const entrance = this.acceptOptions(listener, (transport) => this.shard.accept(transport, listener, entry));
       receive(socket, address, entrance);
     }
     return true;
@@ -344,7 +344,7 @@ class ShardThread {
 
   private receive({ socket, address, listener }: Extract<ShardCommand, { kind: 'receive' }>): void {
     if (!this.isClosing) {
-      const entrance = this.entrance(listener, (transport) => this.shard.adopt(transport, listener, undefined));
+      const entrance = this.acceptOptions(listener, (transport) => this.shard.adopt(transport, listener, undefined));
       receive(socket, address, entrance);
       return;
     }
@@ -353,7 +353,7 @@ class ShardThread {
   }
 
   private adopt({ fd, address, listener, moved, tlsOffer }: Extract<ShardCommand, { kind: 'adopt' }>): void {
-    const entrance = this.entrance(listener, (transport) => this.shard.adopt(transport, listener, moved));
+    const entrance = this.acceptOptions(listener, (transport) => this.shard.adopt(transport, listener, moved));
     const isTaken = !this.isClosing && adopt(fd, address, entrance, tlsOffer);
     if (!isTaken) this.shard.connections.leave(address);
     this.report({ kind: 'adopted', fd });

@@ -11,7 +11,7 @@ import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
-import { type ParsedOptions, refuseBeside } from '../kit/option-parser.ts';
+import { type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
 import { linesTo } from '../kit/say.ts';
 
@@ -76,7 +76,7 @@ function checkOptions(given: ParsedOptions): (typeof actions)[number] {
   const action = requireOneAction(given, actions, '--alter, --delete, --describe or --list.');
   if (!given.has('bootstrap-server')) throw new CommandError('--bootstrap-server must be specified.');
   const others = [...(action === 'list' ? ['name'] : []), 'generate-name', ...Object.keys(configs)];
-  if (action !== 'alter') refuseBeside(given, action, others);
+  if (action !== 'alter') rejectConflictingOptions(given, action, others);
   if (action === 'alter' && given.has('name') === given.has('generate-name')) {
     throw new CommandError('One of --name or --generate-name must be specified with --alter.');
   }

@@ -24,7 +24,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const more = { stderr, ...(callTimeoutMs === undefined ? {} : { callTimeoutMs }) };
   await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
-    await carryOut(client, options, output);
+    await runAction(client, options, output);
   } catch (error) {
     if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoResponse))
       throw error;
@@ -33,7 +33,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-async function carryOut(client: Client, { action, parsed }: GroupsOptions, output: Output): Promise<void> {
+async function runAction(client: Client, { action, parsed }: GroupsOptions, output: Output): Promise<void> {
   if (action === 'list') return listGroups(client, parsed, output.say);
   const groups = parsed.has('all-groups')
     ? (await consumerGroups(client)).map(({ group }) => group)

@@ -9,7 +9,7 @@ import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { OptionError, type ParsedOptions, refuseBeside } from '../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
 import { linesTo, type Say } from '../kit/say.ts';
 
@@ -75,7 +75,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const action = requireOneAction(options, actions, '--create, --renew, --expire or --describe');
   const missing = ['bootstrap-server', 'command-config', ...needed[action]].find((name) => !options.has(name));
   if (missing !== undefined) throw new OptionError(`Missing required argument "[${missing}]"`);
-  refuseBeside(options, action, foreign[action]);
+  rejectConflictingOptions(options, action, foreign[action]);
   try {
     await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
     await perform[action](client, options, say);

@@ -4,7 +4,7 @@ import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
-import { OptionError, type ParsedOptions, refuseBeside } from '../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { columnWidth, tableRow } from './consumer-groups/table.ts';
 
@@ -62,7 +62,7 @@ function filterOf(parsed: ParsedOptions): (group: Group) => boolean {
   if (type === undefined) throw new CommandError('--group-type must be a valid group type.');
   const filters = ['consumer', 'group-type', 'protocol', 'share', 'streams'];
   for (const name of ['consumer', 'share', 'streams']) {
-    refuseBeside(
+    rejectConflictingOptions(
       parsed,
       name,
       filters.filter((other) => other !== name),

@@ -19,7 +19,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
   await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
-    await carryOut(client, options, output);
+    await runAction(client, options, output);
   } catch (error) {
     const isOwn = error instanceof GroupCommandFailure;
     if (!(isOwn || error instanceof KafkaError || error instanceof NoResponse)) throw error;
@@ -29,7 +29,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   return 0;
 };
 
-async function carryOut(client: Client, { action, parsed }: ShareGroupsOptions, output: Output): Promise<void> {
+async function runAction(client: Client, { action, parsed }: ShareGroupsOptions, output: Output): Promise<void> {
   if (action === 'list') return listGroupsInStates(client, parsed, output);
   if (action === 'reset-offsets') return resetShareOffsets(client, parsed.value('group')!, parsed, output);
   if (action === 'delete-offsets') {

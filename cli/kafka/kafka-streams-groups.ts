@@ -22,7 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
   await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
   try {
-    return await carryOut(client, options, output);
+    return await runAction(client, options, output);
   } catch (error) {
     if (!(error instanceof GroupCommandFailure || error instanceof KafkaError || error instanceof NoResponse))
       throw error;
@@ -33,7 +33,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
 };
 
 /** Returns the status of the command. */
-async function carryOut(client: Client, { action, parsed }: StreamsGroupsOptions, output: Output): Promise<number> {
+async function runAction(client: Client, { action, parsed }: StreamsGroupsOptions, output: Output): Promise<number> {
   const groups = [
     ...(parsed.has('all-groups') ? (await groupStates(client, 'streams')).keys() : parsed.values('group')),
   ];

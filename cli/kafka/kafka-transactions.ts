@@ -20,7 +20,7 @@ import { clientSettings } from '../kit/connect.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
 import { withClient } from '../kit/with-client.ts';
-import { parseAbortion, parseSearch } from './transactions/arguments.ts';
+import { parseAbortSpec, parseSearch } from './transactions/arguments.ts';
 import { integerArgument, longArgument } from './transactions/numbers.ts';
 
 const topic: Argument = { name: 'topic', value: 'topic', required: true, help: 'The topic.' };
@@ -120,7 +120,7 @@ const prepare: Readonly<Record<Name, (given: Arguments) => Work>> = {
   },
   abort(given) {
     const at = partitionOf(given);
-    const abortion = parseAbortion(given);
+    const abortion = parseAbortSpec(given);
     return async (client) => {
       await abort(client, at, abortion);
       return undefined;

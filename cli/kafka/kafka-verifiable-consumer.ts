@@ -38,7 +38,7 @@ const program: VerifiableProgram = {
   oldConfig: 'consumer.config',
 };
 
-type Tell = ReturnType<typeof eventWriter>;
+type EmitEvent = ReturnType<typeof eventWriter>;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const given = parseVerifiable(program, parameters, linesTo(stdout));
@@ -92,7 +92,7 @@ const readWaitMs = 200;
 async function consume(
   reader: RecordReader,
   given: VerifiableArguments,
-  tell: Tell,
+  tell: EmitEvent,
   signal: AbortSignal,
 ): Promise<void> {
   const max = given.limit('max-messages');
@@ -113,7 +113,7 @@ async function consume(
 async function commit(
   reader: RecordReader,
   read: readonly { readonly topic: string; readonly partition: number; readonly maxOffset: number }[],
-  tell: Tell,
+  tell: EmitEvent,
 ): Promise<void> {
   const offsets = read.map(({ topic, partition, maxOffset }) => ({ topic, partition, offset: maxOffset + 1 }));
   try {

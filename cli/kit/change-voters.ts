@@ -121,7 +121,7 @@ async function removeVoter(client: Client, { id, directoryId, unregisters }: Rem
   const request = { clusterId: null, voterId: id, voterDirectoryId: directoryId };
   const response = await client.call(apiKey.RemoveRaftVoter, request, { controller: true, timeoutMs });
   if (unregisters && notThere.has(response.errorCode)) {
-    throw halfDone(
+    throw partialRemovalError(
       `Failed to remove KRaft voter ${id}`,
       id,
       new KafkaError(response.errorCode, '', response.errorMessage),
@@ -135,11 +135,11 @@ async function unregisterRemoved(client: Client, id: number): Promise<void> {
     await unregisterController(client, id);
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
-    throw halfDone(`Failed to unregister controller ${id}`, id, error);
+    throw partialRemovalError(`Failed to unregister controller ${id}`, id, error);
   }
 }
 
-function halfDone(what: string, id: number, { text }: KafkaError): CommandError {
+function partialRemovalError(what: string, id: number, { text }: KafkaError): CommandError {
   const next = `run \`kafka-cluster.sh unregister-controller --id ${id}\``;
   return new CommandError(`${what}: ${text}. To unregister the controller from the cluster, ${next}.`);
 }

@@ -56,7 +56,7 @@ export async function connectTo(
     } catch (error) {
       if (error instanceof RangeError || error instanceof KeyStoreError) throw new SettingsError(error.message);
       if (!(error instanceof NoResponse)) throw error;
-      if (!mayListenSoon(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
+      if (!isRetriableConnectError(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
       if (isFirst) stderr?.write(`${error.message}; waiting up to ${waitMs / 1000} s\n`);
       await sleep(pauseMs);
     }
@@ -67,7 +67,7 @@ export async function connectTo(
 const pauseMs = 250;
 
 /** Retrying is pointless if the host name does not resolve or the server is not a Kafka broker. */
-function mayListenSoon(error: NoResponse): boolean {
+function isRetriableConnectError(error: NoResponse): boolean {
   const cause = error.cause as NodeJS.ErrnoException | undefined;
   return error.reason !== 'malformed' && error.reason !== 'insecure' && cause?.syscall !== 'getaddrinfo';
 }

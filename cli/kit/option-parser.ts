@@ -139,7 +139,7 @@ export function requireOptions(parsed: ParsedOptions, ...names: readonly string[
 }
 
 /** Throws OptionError if `name` is given together with one of the others. */
-export function refuseBeside(parsed: ParsedOptions, name: string, others: readonly string[]): void {
+export function rejectConflictingOptions(parsed: ParsedOptions, name: string, others: readonly string[]): void {
   const other = parsed.has(name) ? others.find((each) => parsed.has(each)) : undefined;
   if (other !== undefined) throw new OptionError(`Option "[${name}]" can't be used with option "[${other}]"`);
 }

@@ -40,7 +40,7 @@ export function readPropertiesAsWritten(path: string): Map<string, string> {
 }
 
 /** A running node's file may have been deleted, leaving only its command line to describe it. */
-export function readPropertiesIfThere(path: string): Map<string, string> {
+export function readPropertiesIfPresent(path: string): Map<string, string> {
   try {
     return readPropertiesAsWritten(path);
   } catch (error) {

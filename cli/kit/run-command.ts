@@ -20,7 +20,7 @@ export async function runCommand(command: Command, parameters: readonly string[]
 
 /** Runs a command as this process, with its parameters and streams. */
 export async function runProcess(command: Command, parameters = process.argv.slice(2)): Promise<void> {
-  endWithReader(process.stdout);
+  exitOnBrokenPipe(process.stdout);
   process.exitCode = await runCommand(command, parameters, process);
 }
 
@@ -28,7 +28,7 @@ export async function runProcess(command: Command, parameters = process.argv.sli
  * A closed pipe, as in `kafka-topics.sh --list | head -1`, is not a failure. A command with its own error listener
  * still has to clean up, and exits by itself.
  */
-function endWithReader(stdout: Writable): void {
+function exitOnBrokenPipe(stdout: Writable): void {
   stdout.on('error', (error: NodeJS.ErrnoException) => {
     // EIO: the terminal was closed.
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;

@@ -78,7 +78,7 @@ export class HeldRecord {
   }
 
   /** Releases the record without using up a delivery attempt. */
-  giveBack(nowMs: number): void {
+  releaseUncounted(nowMs: number): void {
     if (this.isHeld(nowMs)) this.lock.acknowledge(this.record.offset, 'release', { isUncounted: true });
   }
 

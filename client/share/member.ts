@@ -19,7 +19,7 @@ export interface MemberListener {
 const joinEpoch = 0;
 const leaveEpoch = -1;
 /** After these errors, the member rejoins with the same ID. */
-const placeIsLost: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.FENCED_MEMBER_EPOCH]);
+const rejoinErrors: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.FENCED_MEMBER_EPOCH]);
 /**
  * A new group gets its assignment shortly after the first heartbeat. Until then, the interval starts at this value and
  * doubles.
@@ -50,7 +50,7 @@ export class ShareMember {
 
   /** Joins the group, unless that is done or under way. */
   start(): void {
-    this.beats ??= this.keepBeating().catch((error: unknown) => {
+    this.beats ??= this.runHeartbeatLoop().catch((error: unknown) => {
       this.beats = null;
       this.listener.failed(error);
     });
@@ -68,18 +68,18 @@ export class ShareMember {
     }
   }
 
-  private async keepBeating(): Promise<void> {
+  private async runHeartbeatLoop(): Promise<void> {
     const signal = AbortSignal.any([this.stop.signal, this.cluster.signal]);
     const { retryBackoffMaxMs } = this.cluster.settings;
     for (let shortPauseMs = firstPauseMs; !signal.aborted; ) {
       let pauseMs: number;
       try {
-        const intervalMs = await this.beat();
+        const intervalMs = await this.heartbeatOnce();
         pauseMs = this.hasPartitions ? intervalMs : Math.min(intervalMs, shortPauseMs);
       } catch (error) {
         this.isInStep = false;
         this.cluster.forgetCoordinator('group', this.group);
-        if (!this.cluster.attempts().areOfUse(error, true)) throw error;
+        if (!this.cluster.attempts().canRetry(error, true)) throw error;
         pauseMs = Math.min(retryBackoffMaxMs, shortPauseMs);
       }
       shortPauseMs = this.isInStep && this.hasPartitions ? firstPauseMs : 2 * pauseMs || firstPauseMs;
@@ -89,9 +89,9 @@ export class ShareMember {
   }
 
   /** Sends a heartbeat, and returns the coordinator's heartbeat interval. */
-  private async beat(): Promise<number> {
+  private async heartbeatOnce(): Promise<number> {
     const response = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
-    if (placeIsLost.has(response.errorCode) && this.epoch !== joinEpoch) {
+    if (rejoinErrors.has(response.errorCode) && this.epoch !== joinEpoch) {
       this.epoch = joinEpoch;
       this.isInStep = false;
       this.assign([]);

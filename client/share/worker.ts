@@ -100,7 +100,7 @@ export class ShareWorker {
     clearInterval(this.timer);
     const late = new NoResponse('closed', `the worker was closed, and the job did not finish within ${timeoutMs} ms`);
     for (const held of this.running.all) {
-      held.giveBack(monotonicMs());
+      held.releaseUncounted(monotonicMs());
       held.lose(late);
     }
     const left = Promise.all(Array.from(this.leaders.values(), ({ session }) => session.close())).finally(() =>
@@ -261,7 +261,7 @@ export class ShareWorker {
       const held = new HeldRecord(record, lock, node, this.settings.onLost);
       if (record.isSuspect) this.suspected.add(record.partition);
       if (this.isLeaving || (record.isSuspect && !this.isFetchingSuspect)) {
-        held.giveBack(monotonicMs());
+        held.releaseUncounted(monotonicMs());
         this.running.pause(monotonicMs());
       } else this.running.add(held);
     }

@@ -92,7 +92,7 @@ export function FollowPage({ text }: { readonly text: string }) {
       {isBusy && found === undefined && <Loading />}
       {found !== undefined && (
         <Card>
-          <Way records={found.records} empty={emptyText(found)} />
+          <TraceTable records={found.records} empty={emptyText(found)} />
           <LeftOut reason="Not searched, because you are not authorized to read them" names={found.deniedTopics} />
           <LeftOut reason="Not searched, because their leaders do not respond" names={found.unavailablePartitions} />
           <p class="soft">{count(found.scanned)} records scanned.</p>
@@ -113,7 +113,7 @@ function emptyText({ isWhole, deniedTopics, unavailablePartitions }: Found): str
   return isComplete ? 'No record has this key or id.' : 'Nothing found in the partitions that were searched.';
 }
 
-function Way({ records, empty }: { readonly records: readonly Followed[]; readonly empty: string }) {
+function TraceTable({ records, empty }: { readonly records: readonly Followed[]; readonly empty: string }) {
   return (
     <Table
       heads={['Time', 'Topic', 'Found in', 'Value', 'Consumed by']}

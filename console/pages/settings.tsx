@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { agreed } from '../agreement.tsx';
+import { confirmAction } from '../agreement.tsx';
 import { ask } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
@@ -46,7 +46,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
     run(async () => {
       const value = text === null ? null : typedValue(key, text);
       const before = data.value?.find(({ name }) => name === key);
-      if (!(await agreedToChange(resource, key, before, value, warning))) return;
+      if (!(await confirmChange(resource, key, before, value, warning))) return;
       const address = configsAddress(resource, { key });
       await (value === null ? ask(address, 'DELETE') : ask(address, 'PUT', { value }));
       choose('');
@@ -102,7 +102,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
   );
 }
 
-function agreedToChange(
+function confirmChange(
   { type, name }: Resource,
   key: string,
   before: Config | undefined,
@@ -111,7 +111,7 @@ function agreedToChange(
 ) {
   const isSecret = before?.isSensitive ?? /password|secret|jaas|\.key$/.test(key);
   const shown = (text: string | null) => <Value name={key} value={isSecret ? 'hidden' : text} />;
-  return agreed({
+  return confirmAction({
     title: `${value === null ? 'Reset' : 'Change'} ${key} of ${name === '' ? 'all brokers' : `${type} ${name}`}?`,
     action: value === null ? 'Reset it' : 'Change it',
     children: (

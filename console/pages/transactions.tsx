@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { agreed } from '../agreement.tsx';
+import { confirmAction } from '../agreement.tsx';
 import { ask } from '../api.ts';
 import { Changes } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
@@ -66,7 +66,7 @@ function OpenTransactions() {
   const abort = ({ id, startedAtMs }: Transaction) =>
     run(async () => {
       const children = <p>Its records are discarded, and its producer is fenced and must be restarted.</p>;
-      if (!(await agreed({ title: `Abort the transaction of ${id}?`, action: 'Abort it', children }))) return;
+      if (!(await confirmAction({ title: `Abort the transaction of ${id}?`, action: 'Abort it', children }))) return;
       await ask(`${address}?${new URLSearchParams({ id, startedAtMs: String(startedAtMs) })}`, 'DELETE');
       data.reload();
     });
@@ -101,8 +101,8 @@ function OpenTransactions() {
   );
 }
 
-function agreedToAbort({ topic, partition, startOffset }: Hanging): Promise<boolean> {
-  return agreed({
+function confirmAbort({ topic, partition, startOffset }: Hanging): Promise<boolean> {
+  return confirmAction({
     title: `Abort the transaction at offset ${startOffset} of ${topic}-${partition}?`,
     action: 'Abort it',
     children: <p>Its records in this partition are discarded, and consumers continue after them.</p>,
@@ -123,7 +123,7 @@ function HangingTransactions() {
   );
   const abort = (chosen: Hanging) =>
     run(async () => {
-      if (!(await agreedToAbort(chosen))) return;
+      if (!(await confirmAbort(chosen))) return;
       const { topic, partition, startOffset } = chosen;
       const query = { topic, partition: `${partition}`, startOffset: `${startOffset}`, minutes: search!.minutes };
       await ask(`${address}/hanging?${new URLSearchParams(query)}`, 'DELETE');

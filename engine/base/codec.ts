@@ -31,7 +31,7 @@ export interface Compression {
    * Like `decompress`, for a thread that must not block: a batch that exceeds `batchLimits` is `too-large`. The result
    * is valid until the next call.
    */
-  decompressBriefly(codec: CompressionCodec, bytes: Uint8Array): Uint8Array;
+  decompressBounded(codec: CompressionCodec, bytes: Uint8Array): Uint8Array;
   /** Compresses in the framing of Kafka's own clients (xerial blocks for snappy, LZ4 frames, gzip, zstd frames). */
   compress(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined): Promise<Uint8Array>;
 }

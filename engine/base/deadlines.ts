@@ -40,7 +40,7 @@ export class Deadlines {
     deadline.index = -1;
     const last = this.#heap.pop()!;
     if (last === deadline) return;
-    this.#place(last, index);
+    this.#setAt(last, index);
     this.#settle(last);
   }
 
@@ -63,11 +63,11 @@ export class Deadlines {
   }
 
   #settle(deadline: Deadline): void {
-    this.#rise(deadline);
-    this.#sink(deadline);
+    this.#siftUp(deadline);
+    this.#siftDown(deadline);
   }
 
-  #rise(deadline: Deadline): void {
+  #siftUp(deadline: Deadline): void {
     while (deadline.index > 0) {
       const parent = this.#heap[(deadline.index - 1) >> 1]!;
       if (parent.atMs <= deadline.atMs) return;
@@ -75,7 +75,7 @@ export class Deadlines {
     }
   }
 
-  #sink(deadline: Deadline): void {
+  #siftDown(deadline: Deadline): void {
     for (;;) {
       const left = this.#heap[2 * deadline.index + 1];
       const right = this.#heap[2 * deadline.index + 2];
@@ -87,11 +87,11 @@ export class Deadlines {
 
   #swap(above: Deadline, below: Deadline): void {
     const { index } = above;
-    this.#place(above, below.index);
-    this.#place(below, index);
+    this.#setAt(above, below.index);
+    this.#setAt(below, index);
   }
 
-  #place(deadline: Deadline, index: number): void {
+  #setAt(deadline: Deadline, index: number): void {
     this.#heap[index] = deadline;
     deadline.index = index;
   }

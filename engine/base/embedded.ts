@@ -6,7 +6,7 @@ import type { Uuid } from './brands.ts';
 
 export type EmbeddedLogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 
-export type EmbeddedOrder =
+export type EmbeddedCommand =
   /**
    * Sent before `start` in a multi-node cluster. The node reserves an ephemeral controller port, so that every node can
    * be configured with all controllers' ports. The response is `held`.

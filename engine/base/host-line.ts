@@ -14,14 +14,14 @@ export interface ProbeConnection {
   close(): void;
 }
 
-/** Never called from within `OpenLine`. */
-export interface HostLineEvents {
+/** Never called from within `OpenProbeConnection`. */
+export interface ProbeConnectionEvents {
   opened(): void;
   /** The connection was closed, was refused or timed out. */
   closed(): void;
 }
 
-export type OpenLine = (
+export type OpenProbeConnection = (
   address: { readonly host: string; readonly port: number },
-  events: HostLineEvents,
+  events: ProbeConnectionEvents,
 ) => ProbeConnection;

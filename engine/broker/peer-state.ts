@@ -31,7 +31,7 @@ export interface TelemetryInstance extends WantedMetrics {
 }
 
 /** How often discovery responses on a connection have named this broker. */
-export interface Asking {
+export interface DiscoveryCount {
   count: number;
   sinceMs: number;
 }

@@ -9,7 +9,7 @@ import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
 import type { FetchHome } from './fetch-home.ts';
-import type { Asking, AuthenticatedSession, AuthenticationResult, TelemetryInstance } from './peer-state.ts';
+import type { AuthenticatedSession, AuthenticationResult, DiscoveryCount, TelemetryInstance } from './peer-state.ts';
 
 /** A request frame and the means to respond to it: the part of engine/net's Exchange that the broker uses. */
 export interface ExchangePort {
@@ -79,7 +79,7 @@ export interface Peer {
   home?: FetchHome | undefined;
   /** The client has sent a request other than for discovery: see LostClients. */
   hasArrived?: boolean;
-  asking?: Asking | undefined;
+  asking?: DiscoveryCount | undefined;
   /** Cancels what the connection waits for; called when the connection is gone. */
   onClose: (() => void) | undefined;
   /**

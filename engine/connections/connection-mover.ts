@@ -56,7 +56,7 @@ export class ConnectionMover {
         this.queued.add(connection);
       }
     }
-    if (!this.willBegin) this.beginSome();
+    if (!this.willBegin) this.startNextBatch();
   }
 
   forget(connection: ServedConnection): void {
@@ -70,13 +70,13 @@ export class ConnectionMover {
     connection.stopDraining();
   }
 
-  private beginSome(): void {
+  private startNextBatch(): void {
     this.willBegin = false;
     let left = moveLimits.atOnce;
     for (const connection of this.queued) {
       if (left-- === 0) {
         this.willBegin = true;
-        this.options.moves.defer(() => this.beginSome());
+        this.options.moves.defer(() => this.startNextBatch());
         return;
       }
       this.queued.delete(connection);
@@ -112,10 +112,10 @@ export class ConnectionMover {
     const commanded = this.pending.size === 0 ? undefined : this.pending.get(connection);
     const to = commanded?.to ?? connection.peer.home?.elsewhere(clock.monotonicMs()) ?? -1;
     if (to === -1 || !connection.mayMove) return;
-    if (commanded !== undefined || counts.mayMoveTo(to)) this.give(connection, to, commanded !== undefined);
+    if (commanded !== undefined || counts.mayMoveTo(to)) this.transfer(connection, to, commanded !== undefined);
   }
 
-  private give(connection: ServedConnection, to: number, isCommanded: boolean): void {
+  private transfer(connection: ServedConnection, to: number, isCommanded: boolean): void {
     const { moves, clock, logger, left } = this.options;
     const { peer, lastActiveMs, turnAtMs, mutedUntilMs } = connection;
     const { remoteAddress: address } = connection.transport;

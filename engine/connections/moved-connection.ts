@@ -1,5 +1,5 @@
 import type { MovedSession } from '../broker/fetch-sessions.ts';
-import type { Asking, AuthenticatedSession, TelemetryInstance } from '../broker/peer-state.ts';
+import type { AuthenticatedSession, DiscoveryCount, TelemetryInstance } from '../broker/peer-state.ts';
 import type { Peer } from '../broker/request.ts';
 import type { MovedShareSession } from '../broker/share/open-session.ts';
 import type { Identity } from '../security/identity.ts';
@@ -10,7 +10,7 @@ export interface MovedPeer {
   readonly clientSoftwareName: string;
   readonly clientSoftwareVersion: string;
   readonly hasArrived: boolean;
-  readonly asking: Asking | undefined;
+  readonly asking: DiscoveryCount | undefined;
   readonly saslSession: AuthenticatedSession | undefined;
   readonly telemetry: TelemetryInstance | undefined;
 }

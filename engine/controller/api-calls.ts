@@ -35,7 +35,7 @@ interface DecidedApi {
 }
 
 /** Also used for requests whose `timeoutMs` Apache Kafka ignores. */
-const forEver = () => Number.POSITIVE_INFINITY;
+const noTimeout = () => Number.POSITIVE_INFINITY;
 const ownTimeout = (request: { readonly timeoutMs: number }) => request.timeoutMs;
 
 const ofRetryTopics = [
@@ -87,7 +87,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { createAcls, refuseCreateAcls } = await import('./apis/30-create-acls.ts');
-      return { decide: createAcls, refuse: refuseCreateAcls, timeoutMs: forEver };
+      return { decide: createAcls, refuse: refuseCreateAcls, timeoutMs: noTimeout };
     },
   },
   {
@@ -95,7 +95,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { deleteAcls, refuseDeleteAcls } = await import('./apis/31-delete-acls.ts');
-      return { decide: deleteAcls, refuse: refuseDeleteAcls, timeoutMs: forEver };
+      return { decide: deleteAcls, refuse: refuseDeleteAcls, timeoutMs: noTimeout };
     },
   },
   {
@@ -103,7 +103,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: mayAlterConfigs,
     load: async () => {
       const { alterConfigs } = await import('./apis/33-alter-configs.ts');
-      return { decide: alterConfigs, refuse: refuseResources, timeoutMs: forEver };
+      return { decide: alterConfigs, refuse: refuseResources, timeoutMs: noTimeout };
     },
   },
   {
@@ -119,7 +119,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: checkedBy(checkCreateToken, needs('CreateTokens', 'User', 'for another user')),
     load: async () => {
       const { createDelegationToken, refuseCreateToken } = await import('./apis/38-create-delegation-token.ts');
-      return { decide: createDelegationToken, refuse: refuseCreateToken, timeoutMs: forEver };
+      return { decide: createDelegationToken, refuse: refuseCreateToken, timeoutMs: noTimeout };
     },
   },
   {
@@ -128,7 +128,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: nothing,
     load: async () => {
       const { refuseTokenChange, renewDelegationToken } = await import('./apis/39-renew-delegation-token.ts');
-      return { decide: renewDelegationToken, refuse: refuseTokenChange, timeoutMs: forEver };
+      return { decide: renewDelegationToken, refuse: refuseTokenChange, timeoutMs: noTimeout };
     },
   },
   {
@@ -138,7 +138,7 @@ export const decidedApis: readonly DecidedApi[] = [
     load: async () => {
       const { refuseTokenChange } = await import('./apis/39-renew-delegation-token.ts');
       const { expireDelegationToken } = await import('./apis/40-expire-delegation-token.ts');
-      return { decide: expireDelegationToken, refuse: refuseTokenChange, timeoutMs: forEver };
+      return { decide: expireDelegationToken, refuse: refuseTokenChange, timeoutMs: noTimeout };
     },
   },
   {
@@ -154,7 +154,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: mayAlterConfigs,
     load: async () => {
       const { incrementalAlterConfigs } = await import('./apis/44-incremental-alter-configs.ts');
-      return { decide: incrementalAlterConfigs, refuse: refuseResources, timeoutMs: forEver };
+      return { decide: incrementalAlterConfigs, refuse: refuseResources, timeoutMs: noTimeout };
     },
   },
   {
@@ -170,7 +170,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: describeCluster,
     load: async () => {
       const { listPartitionReassignments } = await import('./apis/46-list-partition-reassignments.ts');
-      return { decide: listPartitionReassignments, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: listPartitionReassignments, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -178,7 +178,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const found = await import('./apis/51-alter-user-scram-credentials.ts');
-      return { decide: found.alterUserScramCredentials, refuse: found.refuseScramCredentials, timeoutMs: forEver };
+      return { decide: found.alterUserScramCredentials, refuse: found.refuseScramCredentials, timeoutMs: noTimeout };
     },
   },
   {
@@ -186,7 +186,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: onCluster('AlterConfigs'),
     load: async () => {
       const { alterClientQuotas, refuseClientQuotas } = await import('./apis/49-alter-client-quotas.ts');
-      return { decide: alterClientQuotas, refuse: refuseClientQuotas, timeoutMs: forEver };
+      return { decide: alterClientQuotas, refuse: refuseClientQuotas, timeoutMs: noTimeout };
     },
   },
   {
@@ -194,7 +194,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { alterPartition } = await import('./apis/56-alter-partition.ts');
-      return { decide: alterPartition, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: alterPartition, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -202,7 +202,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { updateFeatures } = await import('./apis/57-update-features.ts');
-      return { decide: updateFeatures, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: updateFeatures, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -210,7 +210,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { registerBroker } = await import('./apis/62-broker-registration.ts');
-      return { decide: registerBroker, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: registerBroker, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -218,7 +218,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { brokerHeartbeat } = await import('./apis/63-broker-heartbeat.ts');
-      return { decide: brokerHeartbeat, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: brokerHeartbeat, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -226,7 +226,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { decideUnregisterBroker } = await import('./apis/64-unregister-broker.ts');
-      return { decide: decideUnregisterBroker, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: decideUnregisterBroker, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -234,7 +234,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { allocateProducerIds } = await import('./apis/67-allocate-producer-ids.ts');
-      return { decide: allocateProducerIds, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: allocateProducerIds, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -242,7 +242,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { registerController } = await import('./apis/70-controller-registration.ts');
-      return { decide: registerController, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: registerController, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -250,7 +250,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { assignReplicasToDirs } = await import('./apis/73-assign-replicas-to-dirs.ts');
-      return { decide: assignReplicasToDirs, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: assignReplicasToDirs, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
   {
@@ -258,7 +258,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { unregisterController } = await import('./apis/94-unregister-controller.ts');
-      return { decide: unregisterController, refuse: refuseWhole, timeoutMs: forEver };
+      return { decide: unregisterController, refuse: refuseWhole, timeoutMs: noTimeout };
     },
   },
 ];

@@ -1,7 +1,7 @@
 import type { BrokerState } from '../metadata/image/states.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import { brokerIsGone, brokerLeaves, brokerReturns } from './leadership.ts';
+import { handleBrokerRemoved, handleBrokerUnavailable, handleBrokerUnfenced } from './leadership.ts';
 import type { PartitionChanger } from './partition-changer.ts';
 import { isActive } from './placement.ts';
 
@@ -33,18 +33,18 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
 
 /** The changes of partitions come first, so that no reader sees a fenced broker as leader where another can lead. */
 export function fenceBroker(changer: PartitionChanger, broker: BrokerState): void {
-  brokerLeaves(changer, broker.id);
+  handleBrokerUnavailable(changer, broker.id);
   if (changer.hasRoom()) changer.records.push(registrationChange(broker, { fenced: turnedOn }, 0));
 }
 
 export function unfenceBroker(changer: PartitionChanger, broker: BrokerState): void {
   if (!changer.hasRoom()) return;
   changer.records.push(registrationChange(broker, { fenced: turnedOff }, 0));
-  brokerReturns(changer, broker.id);
+  handleBrokerUnfenced(changer, broker.id);
 }
 
 export function unregisterBroker(changer: PartitionChanger, broker: BrokerState): void {
-  brokerIsGone(changer, broker.id);
+  handleBrokerRemoved(changer, broker.id);
   if (!changer.hasRoom()) {
     // Otherwise the broker would stay active and rejoin the ISRs before the next part.
     const isBegun = isActive(broker) && changer.records.length > 0;
@@ -58,5 +58,5 @@ export function unregisterBroker(changer: PartitionChanger, broker: BrokerState)
 export function beginControlledShutdown(changer: PartitionChanger, broker: BrokerState): void {
   if (!changer.hasRoom()) return;
   changer.records.push(registrationChange(broker, { inControlledShutdown: turnedOn }, 1));
-  brokerLeaves(changer, broker.id);
+  handleBrokerUnavailable(changer, broker.id);
 }

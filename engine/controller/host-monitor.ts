@@ -1,6 +1,6 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
-import type { OpenLine } from '../base/host-line.ts';
+import type { OpenProbeConnection } from '../base/host-line.ts';
 import type { Logger } from '../base/logger.ts';
 import { sameList } from '../metadata/image/partition-state.ts';
 import type { BrokerState, ControllerState, Endpoint } from '../metadata/image/states.ts';
@@ -12,7 +12,7 @@ export interface HostMonitorOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly openLine: OpenLine;
+  readonly openLine: OpenProbeConnection;
   /** millrace.host.silence.ms */
   readonly silenceMs: number;
   /** The endpoint by which nodes reach the broker; undefined if that is not known. */

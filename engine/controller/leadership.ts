@@ -21,7 +21,11 @@ type TopicFilter = (image: WrittenView, topicId: TopicId) => boolean;
  * If all other brokers of a large cluster are stopping too, they leave the ISR in the same change and become eligible
  * leaders, so that each partition changes once instead of once per replica.
  */
-export function brokerLeaves(changer: PartitionChanger, id: NodeId, logDirs: readonly DirectoryId[] = []): void {
+export function handleBrokerUnavailable(
+  changer: PartitionChanger,
+  id: NodeId,
+  logDirs: readonly DirectoryId[] = [],
+): void {
   const stays = (shape: PartitionShape): boolean => isOnlyReplica(shape, id) && isIn(shape.directories[0], logDirs);
   const isLeft = (partition: PartitionState): boolean => concerns(partition, id) && !stays(partition);
   const emptiesIsr = changer.hasEligibleLeaders && isLargeClusterStopped(changer.context, id);
@@ -33,14 +37,14 @@ export function brokerLeaves(changer: PartitionChanger, id: NodeId, logDirs: rea
   changeEach(changer, { leaving: id }, targetOf, mayConcern(id, mayBeLeft));
 }
 
-/** Like `brokerLeaves`, for a broker that will not return. Its single-replica partitions lose their leader too. */
-export function brokerIsGone(changer: PartitionChanger, id: NodeId): void {
+/** Like `handleBrokerUnavailable`, for a removed broker. Its single-replica partitions lose their leader too. */
+export function handleBrokerRemoved(changer: PartitionChanger, id: NodeId): void {
   const targetOf: TargetOf = (partition) => (concerns(partition, id) ? outOfIsr(partition, id) : null);
   changeEach(changer, { leaving: id }, targetOf, mayConcern(id));
 }
 
 /** Removes the broker's replicas in the given directories from leadership and ISRs. */
-export function directoriesLeave(changer: PartitionChanger, id: NodeId, gone: ReadonlySet<DirectoryId>): void {
+export function handleDirectoriesOffline(changer: PartitionChanger, id: NodeId, gone: ReadonlySet<DirectoryId>): void {
   const targetOf: TargetOf = (partition) => {
     const isGone = partition.replicas.includes(id) && gone.has(directoryOf(partition, id));
     return isGone && concerns(partition, id) ? outOfIsr(partition, id) : null;
@@ -49,7 +53,7 @@ export function directoriesLeave(changer: PartitionChanger, id: NodeId, gone: Re
 }
 
 /** Removes the broker's replica of one partition from leadership and the ISR. */
-export function replicaLeaves(changer: PartitionChanger, id: NodeId, topicId: TopicId, index: number): void {
+export function handleReplicaOffline(changer: PartitionChanger, id: NodeId, topicId: TopicId, index: number): void {
   const partition = changer.partition(topicId, index);
   if (partition === undefined) return;
   const target = { ...outOfIsr(partition, id), election: electionOf(changer.context, topicId) };
@@ -57,7 +61,7 @@ export function replicaLeaves(changer: PartitionChanger, id: NodeId, topicId: To
 }
 
 /** A broker can lead again: partitions without a leader get an election. */
-export function brokerReturns(changer: PartitionChanger, id: NodeId): void {
+export function handleBrokerUnfenced(changer: PartitionChanger, id: NodeId): void {
   const isLeaderless = (partition: PartitionState): boolean => partition.leader === noLeader;
   const mayLackLeaders: TopicFilter = (image, topicId) => image.mayLackLeaders(topicId);
   changeEach(changer, { returning: id }, (partition) => (isLeaderless(partition) ? {} : null), mayLackLeaders);
@@ -67,7 +71,7 @@ export function brokerReturns(changer: PartitionChanger, id: NodeId): void {
  * A broker came back after an unclean stop. Its logs may lack acknowledged records, so it is neither in sync nor
  * eligible any more.
  */
-export function brokerWasUnclean(changer: PartitionChanger, id: NodeId): void {
+export function handleUncleanShutdown(changer: PartitionChanger, id: NodeId): void {
   const targetOf: TargetOf = (partition) => {
     if (!concerns(partition, id) && !partition.elr.includes(id)) return null;
     return { ...outOfIsr(partition, id), uncleanBroker: id };

@@ -7,7 +7,7 @@ import type { BrokerContact, BrokerSessions } from './broker-sessions.ts';
 import type { SilentHosts } from './host-monitor.ts';
 import type { ControllerLog } from './metadata-log.ts';
 import { Predecessors } from './predecessors.ts';
-import { cannotTell, type IsListening, ReachableBrokers } from './reachable-brokers.ts';
+import { type IsListening, ReachableBrokers, unknownReachability } from './reachable-brokers.ts';
 import { Suspects } from './suspects.ts';
 import { Witnesses } from './witnesses.ts';
 
@@ -51,8 +51,12 @@ export class LostBrokers {
     // The broker's successor may register at once.
     const gone = (broker: BrokerState): void => options.fence(broker, 'its port refuses connections');
     const about = { clock, isSilent: this.isSilent.bind(this), gone };
-    this.suspects = new Suspects({ ...about, isListening: this.reachable?.isListening ?? cannotTell });
-    this.predecessors = new Predecessors({ ...about, sessionTimeoutMs, isListening: isListening ?? cannotTell });
+    this.suspects = new Suspects({ ...about, isListening: this.reachable?.isListening ?? unknownReachability });
+    this.predecessors = new Predecessors({
+      ...about,
+      sessionTimeoutMs,
+      isListening: isListening ?? unknownReachability,
+    });
     this.witnesses = hosts === undefined ? null : new Witnesses(nodeId, hosts.silenceMs);
   }
 
@@ -111,10 +115,10 @@ export class LostBrokers {
     const { clock, hosts, isActive } = this.options;
     if (witnesses === null || hosts === undefined || !isActive()) return;
     this.timer?.cancel();
-    this.timer = clock.schedule(delayMs, () => this.weigh(witnesses, hosts));
+    this.timer = clock.schedule(delayMs, () => this.evaluate(witnesses, hosts));
   }
 
-  private weigh(witnesses: Witnesses, hosts: SilentHosts): void {
+  private evaluate(witnesses: Witnesses, hosts: SilentHosts): void {
     const { clock, image, fence, isActive } = this.options;
     const silent = hosts.silent();
     if (silent.length === 0) return;

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts';
-import { type OpenLine, type ProbeConnection, probeIntervalMs } from '../base/host-line.ts';
+import { type OpenProbeConnection, type ProbeConnection, probeIntervalMs } from '../base/host-line.ts';
 import { handshakeLimits } from '../base/io-limits.ts';
 import type { Endpoint } from '../metadata/image/states.ts';
 
@@ -12,7 +12,7 @@ export type HostState = 'unknown' | 'reachable' | 'silent';
 export interface MonitoredHostOptions {
   readonly endpoint: Endpoint;
   readonly clock: Clock;
-  readonly openLine: OpenLine;
+  readonly openLine: OpenProbeConnection;
   /** millrace.host.silence.ms */
   readonly silenceMs: number;
   changed(state: HostState, before: HostState): void;

@@ -175,7 +175,8 @@ function elect(partition: PartitionState, lists: Lists, election: Election, rule
 }
 
 /**
- * A stopped broker remains the leader if it hosts the only replica (see `brokerLeaves`), even when other fields change.
+ * A stopped broker remains the leader if it hosts the only replica (see `handleBrokerUnavailable`), even when other
+ * fields change.
  */
 function isAlone({ leader }: PartitionState, { replicas, isr }: Lists): boolean {
   return replicas.length === 1 && replicas[0] === leader && isr.includes(leader);

@@ -6,7 +6,7 @@ import type { BrokerState } from '../metadata/image/states.ts';
 /** Probes the broker's port. The result is false if the connection is refused, and null if it is inconclusive. */
 export type IsListening = (broker: BrokerState, onResponse: (isListening: boolean | null) => void) => void;
 
-export const cannotTell: IsListening = (_broker, onResponse) => onResponse(null);
+export const unknownReachability: IsListening = (_broker, onResponse) => onResponse(null);
 
 export interface ReachableBrokersOptions {
   /** This node, which need not be checked. */

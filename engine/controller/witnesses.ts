@@ -66,13 +66,13 @@ export class Witnesses {
     const others = view.brokers.filter(({ id, fenced }) => !fenced && id !== this.nodeId);
     return others.filter((broker) => {
       if (!names(view.silent, broker)) return false;
-      if (this.isHeard(broker, view) || this.hasReturned(broker, view.nowMs)) return false;
+      if (this.hasRecentContact(broker, view) || this.hasReturned(broker, view.nowMs)) return false;
       const witnesses = others.filter((other) => other !== broker && this.misses(other, broker, view.nowMs));
       return 2 * (witnesses.length + 1) > others.length + 1;
     });
   }
 
-  private isHeard(broker: BrokerState, view: OwnView): boolean {
+  private hasRecentContact(broker: BrokerState, view: OwnView): boolean {
     return this.recentReport(broker, view.nowMs) !== undefined || view.msSinceFetch(broker.id) < this.silenceMs;
   }
 

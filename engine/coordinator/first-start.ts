@@ -43,7 +43,7 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
   // start ends there.
   if (found.get(resolve(config.metadataLogDir)) === null) return false;
   if ([...found.values()].some((names) => names?.includes(metaPropertiesFileName))) return false;
-  refuseOtherReading([...config.logDirs, config.metadataLogDir]);
+  rejectEncodingMismatch([...config.logDirs, config.metadataLogDir]);
   const isAllowed = file === undefined || config.values.boolean('millrace.format.new.directories');
   const used = paths.map((path) => ({ path, names: dataIn(path, found.get(path) ?? []) }));
   const inUse = used.find(({ names }) => names.length > 0);
@@ -66,7 +66,7 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
  * Apache Kafka reads the file as ISO-8859-1, so a directory that is called `müller` in a UTF-8 file is `mÃ¼ller` on its
  * disk. Throws KraftStorageError if only that one exists.
  */
-function refuseOtherReading(directories: readonly string[]): void {
+function rejectEncodingMismatch(directories: readonly string[]): void {
   for (const directory of directories) {
     const path = resolve(directory);
     const other = resolve(Buffer.from(directory, 'utf8').toString('latin1'));

@@ -73,7 +73,7 @@ export class Handoffs {
     } else {
       assert(shard === current.from && current.phase === 'releasing', 'handoff: only the old owner releases');
       if (report.kind === 'releaseEnded') current.phase = 'adopting';
-      else this.passOn(current, report);
+      else this.transferSlots(current, report);
     }
     this.endIfDone();
   }
@@ -99,7 +99,10 @@ export class Handoffs {
     this.down.delete(shard);
   }
 
-  private passOn({ to, sent }: Handoff, { slots, replicas }: Extract<HandoffReport, { kind: 'slotsReleased' }>): void {
+  private transferSlots(
+    { to, sent }: Handoff,
+    { slots, replicas }: Extract<HandoffReport, { kind: 'slotsReleased' }>,
+  ): void {
     for (const slot of slots) {
       this.options.placement.assign(slot, to, slotState.inTransit);
       sent.add(slot);

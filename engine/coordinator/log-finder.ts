@@ -51,7 +51,7 @@ interface FoundLog {
 export class LogFinder {
   private readonly options: LogFinderOptions;
   /** Directories of deleted partitions, which are to be removed. */
-  private readonly doomed: FoundLog[] = [];
+  private readonly toDelete: FoundLog[] = [];
   private readonly futures: FoundLog[] = [];
   /** Logs that had committed records according to a checkpoint file, but have no directory beside that file. */
   private readonly missing: FoundLog[] = [];
@@ -77,16 +77,16 @@ export class LogFinder {
   private async findAll(): Promise<void> {
     const { directories } = this.options;
     for (const [index, directory] of directories.entries()) {
-      await relying(directory, () => this.findIn(index, directory));
+      await runOrFailDirectory(directory, () => this.findIn(index, directory));
     }
-    for (const future of this.futures) await relying(future.directory, () => this.settleFuture(future));
-    if (directories.some(({ disk }) => !disk.isOnline())) await this.giveUpMissing();
+    for (const future of this.futures) await runOrFailDirectory(future.directory, () => this.settleFuture(future));
+    if (directories.some(({ disk }) => !disk.isOnline())) await this.markMissingAsLost();
     for (const log of this.missing) this.expectRecords(log);
   }
 
   /** Removes, one after the other and in the background, the directories that the last process had not removed yet. */
   async removeDeleted(): Promise<void> {
-    for (const { directory, name } of this.doomed) {
+    for (const { directory, name } of this.toDelete) {
       try {
         await promised<void>((done) => directory.disk.removeDirectory(name, done));
       } catch (error) {
@@ -107,7 +107,7 @@ export class LogFinder {
       const parsed = parseDirectoryName(name);
       if (!isDirectory || parsed.topic === metadataTopicName) continue;
       const log = { index, directory, name, parsed, offsets };
-      if (parsed.kind === 'deleted') this.doomed.push(log);
+      if (parsed.kind === 'deleted') this.toDelete.push(log);
       else if (parsed.kind === 'stray') strays.push(name);
       else if (parsed.kind === 'future') {
         this.futures.push(log);
@@ -119,7 +119,7 @@ export class LogFinder {
       this.options.logger.warn(fields, 'stray logs take up space until an administrator removes them');
     }
     // After a crash, a line may be older than the deletion of its log.
-    const deleted = new Set(directory.isClean ? [] : this.doomed.filter((log) => log.index === index).map(plainName));
+    const deleted = new Set(directory.isClean ? [] : this.toDelete.filter((log) => log.index === index).map(plainName));
     for (const lines of Object.values(offsets)) {
       for (const name of lines.keys()) {
         if (++seen % linesAtOnce === 0) await nextTurn();
@@ -232,7 +232,7 @@ export class LogFinder {
     } else await this.markAsStray(future, 'a future log is unusable; it is marked as stray');
   }
 
-  private async giveUpMissing(): Promise<void> {
+  private async markMissingAsLost(): Promise<void> {
     const { partitions, runtime } = this.options.metadata;
     const visit = (row: PartitionRow): void => {
       if (runtime.logDirectory(row) < 0) runtime.setLogDirectory(row, lostDirectory);
@@ -255,7 +255,7 @@ function plainName({ parsed }: FoundLog): string {
 }
 
 /** Runs a task in a directory, which goes offline if the task fails. */
-async function relying(directory: NodeDirectory, task: () => Promise<void>): Promise<void> {
+async function runOrFailDirectory(directory: NodeDirectory, task: () => Promise<void>): Promise<void> {
   if (!directory.disk.isOnline()) return;
   try {
     await task();

@@ -45,7 +45,7 @@ import { openQuorum, prepareStorage, type Quorum } from './metadata-quorum.ts';
 import { withAdvice } from './new-directories.ts';
 import type { NodeOptions } from './node-options.ts';
 import { controllerSettings, tokenSettings } from './node-settings.ts';
-import { type ControllerPlace, QuorumMonitor } from './quorum-monitor.ts';
+import { type ControllerTarget, QuorumMonitor } from './quorum-monitor.ts';
 import { UnusedAcls } from './unused-acls.ts';
 import { VoterMonitor } from './voter-monitor.ts';
 
@@ -261,7 +261,7 @@ export class MetadataSide {
     this.voterMonitor.start();
   }
 
-  private otherControllers(): ControllerPlace[] {
+  private otherControllers(): ControllerTarget[] {
     const { voters, local } = this.raft;
     const places = voters
       .filter(({ id }) => id !== local.id)

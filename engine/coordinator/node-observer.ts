@@ -193,11 +193,11 @@ export class NodeObserver {
     cells.set('lacksController', parts.lacksController());
     cells.set('minInsyncReplicas', this.topicDefault(image, 'min.insync.replicas'));
     cells.set('retentionBytes', this.topicDefault(image, 'log.retention.bytes'));
-    if (parts.placement !== undefined) this.lookAtShards(parts.placement);
+    if (parts.placement !== undefined) this.sampleShards(parts.placement);
     cells.set('writtenAtMs', sharedMs());
   }
 
-  private lookAtShards({ runningShards, shardsInUse, handoffs, failedHandoffs }: ShardPlacement): void {
+  private sampleShards({ runningShards, shardsInUse, handoffs, failedHandoffs }: ShardPlacement): void {
     const { shards, failures } = this.options;
     for (let shard = 0; shard < runningShards; shard++) {
       const lateMs = failures.pulseMonitor.silentMs(shard);

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 
-export interface ControllerPlace {
+export interface ControllerTarget {
   /** -1: only the address is known. */
   readonly nodeId: number;
   readonly host: string;
@@ -13,7 +13,7 @@ export interface QuorumMonitorOptions {
   readonly logger: Logger;
   readonly hasLeader: () => boolean;
   /** The controllers that may become leader, except this node. */
-  readonly controllers: () => readonly ControllerPlace[];
+  readonly controllers: () => readonly ControllerTarget[];
   /** Calls back with null if there is no response. */
   readonly isListening: (host: string, port: number, onResponse: (isListening: boolean | null) => void) => void;
 }

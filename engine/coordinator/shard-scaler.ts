@@ -71,7 +71,7 @@ export class ShardScaler {
     assert(this.isStarting && shard === placement.runningShards, 'scaler: shards start one after the other');
     placement.runningShards = shard + 1;
     this.isStarting = false;
-    this.tellIfStopped();
+    this.notifyIfStopped();
   }
 
   /** A shard that dies reports an empty sample. */
@@ -79,17 +79,17 @@ export class ShardScaler {
     const { state } = this;
     if (typeof state === 'string' || shard >= state.shards) return;
     state.flows.set(shard, flows);
-    if (state.flows.size === state.shards) this.carryOut(state);
+    if (state.flows.size === state.shards) this.applySplit(state);
   }
 
   /** Stops scaling, and calls back when the work in progress has finished. */
   stop(stopped: () => void): void {
     this.whenStopped = stopped;
     if (typeof this.state !== 'string') this.state = 'idle';
-    this.tellIfStopped();
+    this.notifyIfStopped();
   }
 
-  private tellIfStopped(): void {
+  private notifyIfStopped(): void {
     if (this.state === 'idle' && !this.isStarting) this.whenStopped?.();
   }
 
@@ -125,7 +125,7 @@ export class ShardScaler {
     return true;
   }
 
-  private carryOut({ from, to, share, flows }: Sampling): void {
+  private applySplit({ from, to, share, flows }: Sampling): void {
     const { placement, clock, logger, moveConnections } = this.options;
     const split = planSplit(flows, from, (slot) => placement.ownerOf(slot), share);
     if (split === undefined) {
@@ -195,7 +195,7 @@ export class ShardScaler {
       for (const shard of [from, to]) this.cooldownUntilMs[shard] = clock.monotonicMs() + scalingLimits.settleMs;
       this.state = 'idle';
       done(moved);
-      this.tellIfStopped();
+      this.notifyIfStopped();
     };
     next(0, 0);
   }

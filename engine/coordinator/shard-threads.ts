@@ -277,7 +277,7 @@ export class ShardThreads {
         break;
       case 'ready':
         this.options.failures.pulseMonitor.begin(shard);
-        if (this.isListening) this.revive(shard);
+        if (this.isListening) this.attachShard(shard);
         this.milestones.note('ready');
         break;
       default:
@@ -294,7 +294,7 @@ export class ShardThreads {
   }
 
   /** A restarted or added shard is ready: the other threads use its new rings, and it gets all current data. */
-  private revive(shard: number): void {
+  private attachShard(shard: number): void {
     for (let peer = 0; peer < this.options.shards; peer++) {
       if (peer !== shard) this.pool.send(peer, { kind: 'renewLink', link: this.memory.link(peer, shard) });
     }

@@ -25,7 +25,7 @@ export function unsupported(config: BrokerConfig): string[] {
   if (authorizer !== '' && authorizer !== standardAuthorizer)
     found.push(`authorizer.class.name=${authorizer}: only ${standardAuthorizer} is supported in this release`);
   for (const [key, value] of config.originals) {
-    if (guardProblem(key, value) !== null) found.push(lackingGuard(key, value));
+    if (guardProblem(key, value) !== null) found.push(unsupportedClassMessage(key, value));
   }
   const manager = 'remote.log.metadata.manager.class.name';
   const isTiering = config.isBroker && values.boolean('remote.log.storage.system.enable');
@@ -37,7 +37,7 @@ export function unsupported(config: BrokerConfig): string[] {
 }
 
 /** Apache Kafka does not start either if it cannot load such a class. */
-function lackingGuard(key: string, value: string): string {
+function unsupportedClassMessage(key: string, value: string): string {
   return (
     `${key}=${value}: Java classes cannot be loaded, so this node would not enforce the class's rules. Remove the ` +
     'key if the cluster can do without it'

@@ -1,13 +1,13 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import { type MissingVote, missingVote, type OwnPlace } from '../quorum/missing-vote.ts';
+import { type LocalQuorumView, type MissingVote, missingVote } from '../quorum/missing-vote.ts';
 import { quoted } from './first-start.ts';
 
 export interface VoterMonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly place: () => OwnPlace & { readonly leaderId: NodeId };
+  readonly place: () => LocalQuorumView & { readonly leaderId: NodeId };
   /** Whether the node joins the voter set automatically. */
   readonly joins: boolean;
   /** The configuration file. */

@@ -111,7 +111,7 @@ function deletionError(group: ClassicGroup | undefined): number {
 }
 
 /**
- * Marks the group as Dead until replaying its tombstone removes it. If the write fails, `giveUp` restores the group.
+ * Marks the group as Dead until replaying its tombstone removes it. `revertFailedWrite` restores it after a failure.
  */
 export function deleteGroup(context: GroupContext, group: ClassicGroup, done: (code: number) => void): void {
   for (const id of [...group.pendingJoins.keys()]) removePendingJoin(context, group, id);

@@ -78,7 +78,7 @@ let valueWriter = new Writer();
 /** The writer is replaced after a larger value, because its buffer never shrinks. */
 const largestKeptBytes = 64 * 1024;
 
-function begun(writer: Writer, prefix: number): Writer {
+function beginRecord(writer: Writer, prefix: number): Writer {
   writer.reset();
   writeCoordinatorPrefix(writer, prefix);
   return writer;
@@ -88,19 +88,19 @@ function begun(writer: Writer, prefix: number): Writer {
 export function encodeGroupRecord(record: GroupRecord): EncodedGroupRecord {
   const isNull = record.value === null;
   if (record.kind === 'group') {
-    encodeGroupMetadataKey(begun(keyWriter, groupKey), { group: record.groupId }, 0);
-    if (!isNull) encodeGroupMetadataValue(begun(valueWriter, groupVersion), record.value, groupVersion);
+    encodeGroupMetadataKey(beginRecord(keyWriter, groupKey), { group: record.groupId }, 0);
+    if (!isNull) encodeGroupMetadataValue(beginRecord(valueWriter, groupVersion), record.value, groupVersion);
   } else if (record.kind === 'offset') {
     const { groupId, topic, partition } = record;
-    encodeOffsetCommitKey(begun(keyWriter, offsetKey), { group: groupId, topic, partition }, 0);
+    encodeOffsetCommitKey(beginRecord(keyWriter, offsetKey), { group: groupId, topic, partition }, 0);
     if (!isNull) encodeOffset(record.value);
   } else if (isKindRecord(record)) {
     const codec = codecOf(record);
-    encodeKindKey(begun(keyWriter, codec.keyType), record);
-    if (!isNull) codec.encode(begun(valueWriter, batchedVersion), record.value);
+    encodeKindKey(beginRecord(keyWriter, codec.keyType), record);
+    if (!isNull) codec.encode(beginRecord(valueWriter, batchedVersion), record.value);
   } else {
-    encodeConsumerKey(begun(keyWriter, keyTypeOf(record)), record);
-    if (!isNull) encodeConsumerValue(begun(valueWriter, batchedVersion), record.kind, record.value as never);
+    encodeConsumerKey(beginRecord(keyWriter, keyTypeOf(record)), record);
+    if (!isNull) encodeConsumerValue(beginRecord(valueWriter, batchedVersion), record.kind, record.value as never);
   }
   const value = isNull ? null : valueWriter.toBytes();
   if (value !== null && value.length > largestKeptBytes) valueWriter = new Writer();
@@ -113,10 +113,10 @@ function encodeOffset(value: RecordedOffset): void {
   if (value.expireTimestampMs >= 0) {
     const expireTimestamp = BigInt(value.expireTimestampMs);
     const message = { offset, metadata, commitTimestamp, expireTimestamp };
-    encodeOffsetCommitValue(begun(valueWriter, expiringOffsetVersion), message, expiringOffsetVersion);
+    encodeOffsetCommitValue(beginRecord(valueWriter, expiringOffsetVersion), message, expiringOffsetVersion);
   } else {
     const message = { offset, leaderEpoch, metadata, commitTimestamp, topicId };
-    encodeOffsetCommitValue(begun(valueWriter, offsetVersion), message, offsetVersion);
+    encodeOffsetCommitValue(beginRecord(valueWriter, offsetVersion), message, offsetVersion);
   }
 }
 

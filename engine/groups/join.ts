@@ -13,15 +13,15 @@ import {
   addPendingJoin,
   completeJoinWhenAllJoined,
   generationOf,
-  joinTimeEnded,
   keepSession,
   makeMember,
   newMemberTimeoutMs,
+  onJoinTimeout,
+  onSyncTimeout,
   rebalanceOrCompleteJoin,
   refuseJoin,
   removePendingJoin,
   respondToJoin,
-  syncTimeEnded,
 } from './rebalance.ts';
 import { replaceStaticMember } from './static-members.ts';
 import type { GroupContext } from './types.ts';
@@ -116,8 +116,8 @@ export function makeGroup(context: GroupContext, groupId: string): ClassicGroup 
   const group = new ClassicGroup(
     groupId,
     context.usage,
-    (ended) => joinTimeEnded(context, ended),
-    (ended) => syncTimeEnded(context, ended),
+    (ended) => onJoinTimeout(context, ended),
+    (ended) => onSyncTimeout(context, ended),
   );
   group.stateTimestampMs = context.now.wallMs;
   context.groups.set(groupId, group);
@@ -170,7 +170,7 @@ function joinKnown(context: GroupContext, group: ClassicGroup, joining: Joining)
   } else if (!group.supports(protocolType, protocols)) {
     refuseJoin(context, waiter, errorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
   } else if (memberId === '') joinNew(context, group, joining);
-  else joinAgain(context, group, joining);
+  else rejoin(context, group, joining);
 }
 
 /** `group.max.size` limits the waiting joins while a rebalance is being prepared, and the members at other times. */
@@ -199,7 +199,7 @@ function joinNew(context: GroupContext, group: ClassicGroup, joining: Joining): 
   }
 }
 
-function joinAgain(context: GroupContext, group: ClassicGroup, joining: Joining): void {
+function rejoin(context: GroupContext, group: ClassicGroup, joining: Joining): void {
   const { memberId, instanceId, waiter, protocols } = joining;
   if (instanceId === null && group.pendingJoins.has(memberId)) {
     removePendingJoin(context, group, memberId);

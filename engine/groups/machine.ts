@@ -29,7 +29,7 @@ import { offsetCommit, offsetDelete, offsetFetch } from './offset-calls.ts';
 import { OffsetStore } from './offset-store.ts';
 import { keepSession, prepareRebalance, respondToSyncs } from './rebalance.ts';
 import { Rebalances } from './rebalances.ts';
-import { giveUp, replay, restoreGroup } from './replay.ts';
+import { replay, restoreGroup, revertFailedWrite } from './replay.ts';
 import type {
   AppendOutcome,
   ConsumerGroupConfig,
@@ -285,7 +285,7 @@ export class GroupMachine
     this.offsets.decided(records);
     if (code === 0)
       for (const [index, record] of records.entries()) replay(this, record, baseOffset + index, producerId);
-    else for (const record of records) giveUp(this, record);
+    else for (const record of records) revertFailedWrite(this, record);
     if (pending !== undefined) conclude(pending, code);
     else appended.outcome.settled?.(code);
   }

@@ -118,12 +118,12 @@ export function leaveGroup(context: GroupContext, request: LeaveGroupRequest, wa
   if (group.state === 'Dead') return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const causes: Cause[] = [];
   const responses = members.map((member) => {
-    const cause = departure(group, member);
+    const cause = leaveCause(group, member);
     const code = leave(context, group, member);
     if (code === 0) causes.push(cause);
     return responseOf(member, code);
   });
-  if (causes.length > 0 && group.state !== 'Empty') rebalanceOrCompleteJoin(context, group, together(causes));
+  if (causes.length > 0 && group.state !== 'Empty') rebalanceOrCompleteJoin(context, group, mergeCauses(causes));
   // If the last member left, the response waits until that is recorded.
   context.whenDecided(() => context.respond(waiter, 'leaveGroup', { members: responses }));
 }
@@ -154,7 +154,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
 const pollTimeOut = 'consumer poll timeout has expired';
 
 /** The cause that a leaving member gives for the rebalance. Call this before the member is removed. */
-function departure(group: ClassicGroup, { memberId, groupInstanceId, reason }: MemberIdentity): Cause {
+function leaveCause(group: ClassicGroup, { memberId, groupInstanceId, reason }: MemberIdentity): Cause {
   const id = memberId === '' ? (group.staticMemberId(groupInstanceId ?? '') ?? '') : memberId;
   const member = group.members.get(id);
   if (member !== undefined && reason?.startsWith(pollTimeOut) === true) {
@@ -164,7 +164,7 @@ function departure(group: ClassicGroup, { memberId, groupInstanceId, reason }: M
 }
 
 /** Members that leave with one request cause one rebalance. */
-function together(causes: readonly Cause[]): Cause {
+function mergeCauses(causes: readonly Cause[]): Cause {
   return {
     reason: causes.map(({ reason }) => reason).join(', '),
     left: causes.flatMap(({ left = [] }) => left),

@@ -34,7 +34,7 @@ export function offsetCommit(context: GroupContext, call: OffsetCommitCall, wait
   const group = served === undefined ? context.groups.get(groupId) : undefined;
   const refused = served === undefined ? commitError(context, group, call) : served.commitError(call);
   if (refused !== 0) {
-    context.respond(waiter, 'offsetCommit', { topics: everywhere(request, refused) });
+    context.respond(waiter, 'offsetCommit', { topics: resultForAllPartitions(request, refused) });
     return;
   }
   const member = memberId === '' ? undefined : group?.members.get(memberId);
@@ -65,7 +65,7 @@ export function offsetCommit(context: GroupContext, call: OffsetCommitCall, wait
       context.respond(waiter, 'offsetCommit', { topics });
     },
     failed: (code: number): void => {
-      context.respond(waiter, 'offsetCommit', { topics: everywhere(request, appendErrorOf(code)) });
+      context.respond(waiter, 'offsetCommit', { topics: resultForAllPartitions(request, appendErrorOf(code)) });
     },
   };
   context.append(records, outcome, producer);
@@ -88,7 +88,7 @@ function committedOffset(
   };
 }
 
-function everywhere(request: OffsetCommitRequest, code: number): Init<OffsetCommitResponseTopic>[] {
+function resultForAllPartitions(request: OffsetCommitRequest, code: number): Init<OffsetCommitResponseTopic>[] {
   return request.topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
@@ -158,8 +158,8 @@ function respondWithOffsets(
     const served = context.batched.get(groupId);
     const refused = served === undefined ? 0 : served.fetchError(request);
     if (refused !== 0) return { groupId, errorCode: refused };
-    const topics = told.isTooMuch ? [] : offsetsOf(context, request, requireStable, told);
-    return told.isTooMuch ? { groupId, errorCode: errorCode.INVALID_REQUEST } : { groupId, topics };
+    const topics = told.isOverLimit ? [] : offsetsOf(context, request, requireStable, told);
+    return told.isOverLimit ? { groupId, errorCode: errorCode.INVALID_REQUEST } : { groupId, topics };
   });
   context.respond(waiter, 'offsetFetch', responses);
 }
@@ -173,7 +173,7 @@ class FetchedOffsets {
     this.#bytesLeft = repeatedBytes;
   }
 
-  get isTooMuch(): boolean {
+  get isOverLimit(): boolean {
     return this.#bytesLeft < 0;
   }
 
@@ -197,7 +197,9 @@ function offsetsOf(
     if (requireStable && offsets.isUnstable(groupId, topic, partition)) {
       return { ...noOffset(partition), errorCode: errorCode.UNSTABLE_OFFSET_COMMIT };
     }
-    return found === undefined || isOfOther(found, topicId) ? noOffset(partition) : fetchedOffset(partition, found);
+    return found === undefined || hasTopicIdMismatch(found, topicId)
+      ? noOffset(partition)
+      : fetchedOffset(partition, found);
   };
   if (topics !== null) {
     return topics.map(({ name, topicId, partitionIndexes }) => {
@@ -211,7 +213,7 @@ function offsetsOf(
 }
 
 /** A deleted topic of the same name may have left its offsets here for a moment. */
-function isOfOther({ topicId }: StoredOffset, asked: string): boolean {
+function hasTopicIdMismatch({ topicId }: StoredOffset, asked: string): boolean {
   return topicId !== zeroUuid && asked !== zeroUuid && topicId !== asked;
 }
 

@@ -55,7 +55,7 @@ function beginInitialDelay(context: GroupContext, group: ClassicGroup): void {
 }
 
 /** Called when the join phase times out. */
-export function joinTimeEnded(context: GroupContext, group: ClassicGroup): void {
+export function onJoinTimeout(context: GroupContext, group: ClassicGroup): void {
   if (group.state !== 'PreparingRebalance') return;
   const isInitial = group.previousState === 'Empty';
   if (!isInitial || !group.newMemberAdded || group.initialDelayLeftMs === 0) {
@@ -131,7 +131,7 @@ function storeEmpty(context: GroupContext, group: ClassicGroup): void {
 }
 
 /** Removes members that did not ask for their assignment in time. */
-export function syncTimeEnded(context: GroupContext, group: ClassicGroup): void {
+export function onSyncTimeout(context: GroupContext, group: ClassicGroup): void {
   if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return;
   if (group.pendingSyncs.size === 0) return;
   const late = [...group.pendingSyncs];

@@ -29,7 +29,7 @@ export function replay(
 }
 
 /** Handles a failed write. A group whose tombstone could not be written returns to its previous state. */
-export function giveUp(context: GroupContext, record: GroupRecord): void {
+export function revertFailedWrite(context: GroupContext, record: GroupRecord): void {
   if (record.kind !== 'group' || record.value !== null) return;
   const group = context.groups.get(record.groupId);
   if (group?.state === 'Dead') group.state = 'Empty';

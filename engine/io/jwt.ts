@@ -29,7 +29,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger): TokenChec
         });
         return checked(payload, settings.nameClaim);
       } catch (error) {
-        if (error instanceof errors.JOSEError && !isOfProvider(error)) return error.message;
+        if (error instanceof errors.JOSEError && !isJwksError(error)) return error.message;
         const reason = (error as Error).message;
         logger.warn({ url: settings.keysUrl, reason }, 'the OAuth signing keys (JWKS) cannot be loaded');
         return 'the keys of the provider cannot be read';
@@ -55,7 +55,7 @@ async function verifyWithAny(
 }
 
 /** Whether the error concerns the JWKS response rather than the token. */
-function isOfProvider({ code }: errors.JOSEError): boolean {
+function isJwksError({ code }: errors.JOSEError): boolean {
   return code === errors.JOSEError.code || code === errors.JWKSTimeout.code || code === errors.JWKSInvalid.code;
 }
 

@@ -4,18 +4,18 @@ const controls = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f]/g;
 
 const plainWord = /^[\w.,:;@%+/[\]-]+$/;
 
-function harmless(text: string): string {
+function escapeControls(text: string): string {
   return text.replace(controls, (found) => `\\x${found.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
 function shown(value: unknown): string {
   if (typeof value === 'string' && plainWord.test(value)) return value;
-  return harmless(JSON.stringify(value));
+  return escapeControls(JSON.stringify(value));
 }
 
 function stackOf(value: unknown): string | null {
   const isError = typeof value === 'object' && value !== null && 'stack' in value && typeof value.stack === 'string';
-  return isError ? harmless(value.stack as string) : null;
+  return isError ? escapeControls(value.stack as string) : null;
 }
 
 /**
@@ -32,6 +32,6 @@ export function textLine(json: string): string {
     else stacks.push(`  ${stack.replaceAll('\n', '\n  ')}\n`);
   }
   const moment = String(time).replace('T', ' ');
-  const text = harmless(String(msg ?? '')).replaceAll('\n', '\n  ');
+  const text = escapeControls(String(msg ?? '')).replaceAll('\n', '\n  ');
   return `${moment} ${String(level).padEnd(5)} ${String(thread)}: ${text}${words.join('')}\n${stacks.join('')}`;
 }

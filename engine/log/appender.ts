@@ -82,7 +82,7 @@ export class Appender {
       batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset,
       'a staged batch does not match its header',
     );
-    const segment = this.#place(length, lastOffset, maxTimestampMs);
+    const segment = this.#segmentForAppend(length, lastOffset, maxTimestampMs);
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
     // Legacy batches have no leader epoch, so the epoch cache would be wrong for them.
     if (header.isOld) state.epochs.clear();
@@ -133,7 +133,7 @@ export class Appender {
    * Returns the segment for the next batch, rolling a new one if needed. Segments follow each other without a gap, even
    * if the replicated log was compacted, so a gap after a crash shows that something was lost.
    */
-  #place(length: number, lastOffset: number, maxTimestampMs: number): Segment {
+  #segmentForAppend(length: number, lastOffset: number, maxTimestampMs: number): Segment {
     const state = this.#state;
     let segment = state.activeSegment;
     const group = this.#gathering;

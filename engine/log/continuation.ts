@@ -30,7 +30,7 @@ export function eachInOrder<T>(
  * Calls `action` for each item, for at most `atOnce` of them at a time. After a failure no more are started; the first
  * error is reported when those in flight have ended.
  */
-export function eachAtOnce<T>(
+export function eachConcurrently<T>(
   items: readonly T[],
   atOnce: number,
   action: (item: T, next: Finished) => void,

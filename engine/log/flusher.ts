@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { countActiveIndexes, writeActiveIndexes } from './active-indexes.ts';
 import { ClosingDisk } from './closing-disk.ts';
-import { eachAtOnce, inOrder } from './continuation.ts';
+import { eachConcurrently, inOrder } from './continuation.ts';
 import { persistIndexes } from './index-files.ts';
 import { closedError, type Finished, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
@@ -115,7 +115,7 @@ export class Flusher {
     const steps: ((next: Finished) => void)[] = [];
     // Producers may fill segments faster than these could be flushed one by one.
     steps.push((next) =>
-      eachAtOnce(
+      eachConcurrently(
         dirty,
         logLimits.segmentsAtOnce,
         (segment, eachNext) => flushSegment(state, segment, sealed, eachNext),

@@ -94,19 +94,19 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
   });
 }
 
-type LogPlace = Pick<
+type LogLocation = Pick<
   OpenLogOptions,
   'disk' | 'environment' | 'topic' | 'partition' | 'topicId' | 'config' | 'directory'
 >;
 
 /** Resumes a log that another thread of this process has exported. No file is read. */
-export function resumeLog(options: LogPlace, data: LogData): PartitionLog {
+export function resumeLog(options: LogLocation, data: LogData): PartitionLog {
   const state = emptyState(options);
   importLog(state, data);
   return new PartitionLog(state);
 }
 
-function emptyState(options: LogPlace): LogState {
+function emptyState(options: LogLocation): LogState {
   const directory = options.directory ?? partitionDirectoryName(options.topic, options.partition);
   return new LogState(
     options.disk,

@@ -24,7 +24,7 @@ import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
 import { LogRepair } from './scrub/log-repair.ts';
 import { SealedSegments } from './sealed-segments.ts';
 import { pinRecords } from './sendfile.ts';
-import { keepUp, renameDirectory, takeOver } from './take-over.ts';
+import { inheritState, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
@@ -376,8 +376,8 @@ export class PartitionLog extends LogStatus {
   }
 
   /** Takes over what changed in `other` while this log was being swapped in. */
-  keepUpWith(other: PartitionLog): void {
-    keepUp(this.state, other.state);
+  inheritStateFrom(other: PartitionLog): void {
+    inheritState(this.state, other.state);
   }
 
   /** Renames the log's directory; other operations wait meanwhile. */

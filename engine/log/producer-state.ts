@@ -275,12 +275,12 @@ export class ProducerState {
     const index = this.#open.findIndex((transaction) => transaction.firstOffset === firstOffset);
     if (index >= 0) this.#open.splice(index, 1);
     const lastStableOffset = this.#open.length === 0 ? lastOffset + 1 : this.#open[0].firstOffset;
-    this.#holdBack({ producerId, firstOffset, lastOffset });
+    this.#addUnreplicated({ producerId, firstOffset, lastOffset });
     return marker.isAbort ? { producerId, firstOffset, lastOffset, lastStableOffset } : null;
   }
 
   /** Keeps the list sorted by first offset; the new transaction nearly always belongs at the end. */
-  #holdBack(transaction: EndedTransaction): void {
+  #addUnreplicated(transaction: EndedTransaction): void {
     const ended = this.#unreplicated;
     let at = ended.length;
     while (at > 0 && ended[at - 1].firstOffset > transaction.firstOffset) at--;

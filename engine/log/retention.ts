@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import type { LogConfig } from '../base/log-config.ts';
-import { eachAtOnce, eachInOrder, inOrder } from './continuation.ts';
+import { eachConcurrently, eachInOrder, inOrder } from './continuation.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadMaxTimestamp } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, type LogFailure } from './log-error.ts';
@@ -234,7 +234,7 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
     });
   };
   eachInOrder(deletable, renameRecords, () =>
-    eachAtOnce(deletable, logLimits.segmentsAtOnce, removeRest, () => {
+    eachConcurrently(deletable, logLimits.segmentsAtOnce, removeRest, () => {
       const names = deletable.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
       state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, names));
       done(failure);

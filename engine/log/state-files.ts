@@ -3,7 +3,7 @@
  * durable until `syncNames`, which is called once after all of them.
  */
 import { logLimits } from '../base/limits.ts';
-import { eachAtOnce, eachInOrder } from './continuation.ts';
+import { eachConcurrently, eachInOrder } from './continuation.ts';
 import { fileSuffix, leaderEpochFileName, offsetFileName } from './file-names.ts';
 import { hasTail, persistIndexes } from './index-files.ts';
 import type { Finished } from './log-error.ts';
@@ -44,7 +44,7 @@ export function writeSnapshots(state: LogState, done: Finished, upToOffset = Num
   const snapshots = state.pendingSnapshots.filter(({ endOffset }) => endOffset <= upToOffset);
   state.pendingSnapshots = state.pendingSnapshots.filter(({ endOffset }) => endOffset > upToOffset);
   if (snapshots.length === 0) return done(null);
-  return eachAtOnce(
+  return eachConcurrently(
     snapshots,
     logLimits.segmentsAtOnce,
     (snapshot, next) => writeSnapshot(state, snapshot, next),

@@ -14,7 +14,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
   assert(isCopy && state.logEndOffset === from.logEndOffset, 'a future log must be complete before it takes over');
   state.producers = from.producers;
   state.cleanedOffset = from.cleanedOffset;
-  keepUp(state, from);
+  inheritState(state, from);
   const isEmpty = state.activeSegment === null ? state.logEndOffset === 0 : state.activeSegment.sizeBytes === 0;
   if (isEmpty) {
     done(null);
@@ -32,7 +32,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
 }
 
 /** Takes over values that change without an append. */
-export function keepUp(state: LogState, from: LogState): void {
+export function inheritState(state: LogState, from: LogState): void {
   state.epochs = from.epochs;
   state.epochs.isDirty = true;
   state.highestTieredOffset = from.highestTieredOffset;

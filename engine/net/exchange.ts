@@ -61,7 +61,7 @@ export class Exchange {
     this.block.release();
     this.block = undefined;
     this.bytes = emptyBytes;
-    if (this.weight > 0) this.weigh(limits.waitingRequestWeight);
+    if (this.weight > 0) this.setWeight(limits.waitingRequestWeight);
   }
 
   /**
@@ -98,11 +98,11 @@ export class Exchange {
 
   private finish(): void {
     this.responded = true;
-    if (this.weight > 0) this.weigh(0);
+    if (this.weight > 0) this.setWeight(0);
     this.releaseRequest();
   }
 
-  private weigh(weight: number): void {
+  private setWeight(weight: number): void {
     this.connection.onWeightReduced(this.weight - weight);
     this.weight = weight;
   }

@@ -102,7 +102,7 @@ export class Publisher {
       this.#options.shared.reclaim(all);
       this.#options.published(all);
     }
-    this.#tellIfPaused();
+    this.#notifyIfPaused();
   }
 
   /** Publishes nothing until `resume`. Calls `paused` when all shards have applied what was published before. */
@@ -110,7 +110,7 @@ export class Publisher {
     assert(!this.#isPaused && this.#publishedOffset >= 0, 'publisher: paused twice, or before the first image');
     this.#isPaused = true;
     this.#whenPaused = paused;
-    this.#tellIfPaused();
+    this.#notifyIfPaused();
   }
 
   resume(): void {
@@ -118,7 +118,7 @@ export class Publisher {
     this.#pump();
   }
 
-  #tellIfPaused(): void {
+  #notifyIfPaused(): void {
     const paused = this.#whenPaused;
     if (paused === undefined || Math.min(...this.#acknowledged) < this.#sentOffset) return;
     this.#whenPaused = undefined;

@@ -5,7 +5,7 @@ import type { Reader } from '../protocol/reader.ts';
 import { type MetadataRecord, readMetadataFrame, writeMetadataFrame } from '../protocol/record-frame.ts';
 import type { MessageCodec } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
-import { PartitionRecordMemory, partitionChangeRecords, partitionRecords } from './partition-record-memory.ts';
+import { PartitionRecordCache, partitionChangeRecords, partitionRecords } from './partition-record-cache.ts';
 
 /** Converts metadata records to and from the values of `__cluster_metadata`: the frame, then the message. */
 export interface MetadataRecordCodec {
@@ -21,8 +21,8 @@ export async function loadMetadataRecordCodec(): Promise<MetadataRecordCodec> {
     if (load !== undefined) codecs.set(Number(apiKey), await load());
   });
   await Promise.all(loading);
-  const partitions = new PartitionRecordMemory(codecs.get(partitionRecords.apiKey)!, partitionRecords);
-  const changes = new PartitionRecordMemory(codecs.get(partitionChangeRecords.apiKey)!, partitionChangeRecords);
+  const partitions = new PartitionRecordCache(codecs.get(partitionRecords.apiKey)!, partitionRecords);
+  const changes = new PartitionRecordCache(codecs.get(partitionChangeRecords.apiKey)!, partitionChangeRecords);
   const withMemory = (apiKey: number, codec: MessageCodec): Pick<MessageCodec, 'encode' | 'decode'> => {
     if (apiKey === partitionRecords.apiKey) return partitions;
     return apiKey === partitionChangeRecords.apiKey ? changes : codec;

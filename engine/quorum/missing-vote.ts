@@ -6,7 +6,7 @@ export interface MissingVote {
   readonly former: DirectoryId | null;
 }
 
-export interface OwnPlace {
+export interface LocalQuorumView {
   readonly local: ReplicaKey;
   /** Empty until this node has read the log. */
   readonly voters: readonly Voter[];
@@ -17,7 +17,7 @@ export interface OwnPlace {
  * Detects a controller that is only an observer, for example because it lost its disk and now counts as a different
  * replica (KIP-853). Null if it is a voter, or if the quorum is static.
  */
-export function missingVote({ local, voters, kraftVersion }: OwnPlace): MissingVote | null {
+export function missingVote({ local, voters, kraftVersion }: LocalQuorumView): MissingVote | null {
   if (kraftVersion < 1 || voters.length === 0) return null;
   const former = voters.find(({ id }) => id === local.id);
   return former?.directoryId === local.directoryId ? null : { former: former?.directoryId ?? null };

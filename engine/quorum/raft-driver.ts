@@ -374,7 +374,7 @@ export class RaftDriver implements MetadataLog {
       this.#busy = false;
     }
     this.#schedule();
-    this.#keeper.maybeMake(this.#raft);
+    this.#keeper.maybeSnapshot(this.#raft);
   }
 
   #schedule(): void {

@@ -31,12 +31,12 @@ import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { ControlRecord, ReplicatedBatch, Voter } from '../raft/types.ts';
 import type { MetadataRecordCodec } from './metadata-record-codec.ts';
-import { numberIfAlike, partitionNumberAt } from './partition-record-memory.ts';
+import { partitionIdIfOtherwiseEqual, partitionNumberAt } from './partition-record-cache.ts';
 
 /** The size of a partition record with one replica. Other records are mostly shorter, or rare. */
 const usualBytes = 112;
 
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: Offset;
   readonly epoch: LeaderEpoch;
   readonly timestampMs: TimestampMs;
@@ -54,7 +54,7 @@ export class MetadataCorruptError extends Error {
 
 export function controlBatch(
   checksum: Checksum,
-  place: BatchPlace,
+  place: BatchPosition,
   records: readonly (ControlRecord | SnapshotControlRecord)[],
 ): Uint8Array {
   const builder = new BatchBuilder({
@@ -160,7 +160,7 @@ function decodeControl(type: number, reader: Reader): ControlRecord | SnapshotCo
 /** A batch of the log as the Raft machine sees it. Throws MetadataCorruptError or ProtocolError. */
 export function replicatedBatch(bytes: Uint8Array): ReplicatedBatch {
   const control = batchIsControl(bytes, 0)
-    ? readControlBatch(bytes, 0).map((record) => (record === null || isOfSnapshot(record) ? other : record))
+    ? readControlBatch(bytes, 0).map((record) => (record === null || isSnapshotRecord(record) ? other : record))
     : null;
   return {
     baseOffset: batchBaseOffset(bytes, 0),
@@ -173,7 +173,7 @@ export function replicatedBatch(bytes: Uint8Array): ReplicatedBatch {
 
 const other: ControlRecord = { kind: 'other' };
 
-function isOfSnapshot(record: ControlRecord | SnapshotControlRecord): record is SnapshotControlRecord {
+function isSnapshotRecord(record: ControlRecord | SnapshotControlRecord): record is SnapshotControlRecord {
   return record.kind === 'snapshot-header' || record.kind === 'snapshot-footer';
 }
 
@@ -192,7 +192,7 @@ export class MetadataBatchWriter {
    * Null if the records exceed `maxBytes`, or contain an oversized string. Invalid UTF-8 from clients grows when
    * decoded.
    */
-  batch(place: BatchPlace, records: readonly MetadataRecord[], maxBytes: number): Uint8Array | null {
+  batch(place: BatchPosition, records: readonly MetadataRecord[], maxBytes: number): Uint8Array | null {
     const open = this.open(place, Math.min(maxBytes, records.length * usualBytes));
     try {
       for (const record of records) {
@@ -207,7 +207,7 @@ export class MetadataBatchWriter {
   }
 
   /** `expectedBytes`: the probable size of the batch. */
-  open(place: BatchPlace, expectedBytes = 0): OpenMetadataBatch {
+  open(place: BatchPosition, expectedBytes = 0): OpenMetadataBatch {
     const memory = new Uint8Array(batchHeaderBytes + expectedBytes);
     const builder = new BatchBuilder({ baseOffset: place.baseOffset, partitionLeaderEpoch: place.epoch }, memory);
     let last: MetadataRecord | null = null;
@@ -216,7 +216,7 @@ export class MetadataBatchWriter {
     const checksum = this.#checksum;
     return {
       append(record) {
-        const number = last === null ? -1 : numberIfAlike(last, record);
+        const number = last === null ? -1 : partitionIdIfOtherwiseEqual(last, record);
         last = record;
         if (number >= 0 && builder.appendAgain(partitionNumberAt, number)) return;
         writer.reset();

@@ -86,7 +86,7 @@ export class SnapshotKeeper {
 
   request(quorum: QuorumHistory): void {
     this.#isWanted = true;
-    this.maybeMake(quorum);
+    this.maybeSnapshot(quorum);
   }
 
   /** When the next snapshot is due by age; Infinity if nothing changed since the last one. */
@@ -96,7 +96,7 @@ export class SnapshotKeeper {
     return this.#lastMs + maxIntervalMs;
   }
 
-  maybeMake(quorum: QuorumHistory): void {
+  maybeSnapshot(quorum: QuorumHistory): void {
     const { clock } = this.#options;
     const { bytesSinceSnapshot, committed } = this.#delivery;
     if (this.#isStopped || this.#making !== null || bytesSinceSnapshot === 0 || committed <= 0) return;

@@ -253,7 +253,7 @@ export class RaftCore {
     this.leaderId = leaderId;
     this.role = role;
     this.peers.clear();
-    const passedOver = this.#takeBackTransition();
+    const passedOver = this.#discardTransitionEffects();
     this.#persist(passedOver.has('persist'));
     if (before.name === 'leader') {
       this.#failWaiting();
@@ -265,7 +265,7 @@ export class RaftCore {
   }
 
   /** A role entered and left in one step has sent nothing yet: drop its effects, the next role emits them. */
-  #takeBackTransition(): Set<RaftEffect['type']> {
+  #discardTransitionEffects(): Set<RaftEffect['type']> {
     const taken = new Set<RaftEffect['type']>();
     for (;;) {
       const type = this.#effects.at(-1)?.type;

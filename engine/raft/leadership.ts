@@ -123,17 +123,17 @@ export class RaftLeadership {
     }
     replica.endOffset = offset;
     replica.leaderEndAtFetch = leaderEnd;
-    this.#heard(replica, voter !== undefined, nowMs);
+    this.#recordContact(replica, voter !== undefined, nowMs);
   }
 
   /** A snapshot fetch proves that the replica is alive, regardless of its log. */
   fetchedSnapshot(key: ReplicaKey, nowMs: number): void {
     const voter = this.#voters.find((each) => sameReplica(each.key, key));
     const replica = voter ?? this.#observer(key, nowMs);
-    if (replica !== undefined) this.#heard(replica, voter !== undefined, nowMs);
+    if (replica !== undefined) this.#recordContact(replica, voter !== undefined, nowMs);
   }
 
-  #heard(replica: ReplicaProgress, isVoter: boolean, nowMs: number): void {
+  #recordContact(replica: ReplicaProgress, isVoter: boolean, nowMs: number): void {
     replica.lastFetchMs = nowMs;
     replica.acknowledgedEpoch = true;
     if (!isVoter || this.#isLocal(replica.key)) return;

@@ -5,7 +5,7 @@ import { RaftCore } from './core.ts';
 import type { ReplicaProgress } from './leadership.ts';
 import { poll } from './poll.ts';
 import { commitAsLeader, handleRequest, respondToParked } from './requests.ts';
-import { handleResponse, handleSilence, handleSilentHosts } from './responses.ts';
+import { handleDisconnect, handleResponse, handleSilentHosts } from './responses.ts';
 import type {
   ElectionState,
   KraftUpgradeRejection,
@@ -135,7 +135,7 @@ export class Raft {
 
   #pending(correlation: number): void {
     const core = this.#core;
-    this.#onResponse(correlation, (from, request) => handleSilence(core, from, request));
+    this.#onResponse(correlation, (from, request) => handleDisconnect(core, from, request));
   }
 
   #flushed(offset: Offset): void {

@@ -41,7 +41,7 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
  * pre-vote instead of waiting for the fetch timeout. Voters in contact with the leader reject it (KIP-996), so one
  * broken connection cannot depose a leader.
  */
-export function handleSilence(core: RaftCore, from: number, request: RaftRequest): void {
+export function handleDisconnect(core: RaftCore, from: number, request: RaftRequest): void {
   const { retryBackoffMs } = core.options;
   core.peer(from).notBeforeMs = core.nowMs + retryBackoffMs;
   const { role } = core;
@@ -52,7 +52,7 @@ export function handleSilence(core: RaftCore, from: number, request: RaftRequest
   }
   if (role.name === 'candidate' && request.kind === 'vote' && request.epoch === core.epoch) {
     role.ballot.silent(from);
-    backOffIfHopeless(core, role);
+    backOffIfElectionLost(core, role);
   }
 }
 
@@ -77,7 +77,7 @@ function spreadMs(core: RaftCore): number {
 }
 
 /** A candidate that can no longer win backs off for a random time, so that it does not compete with others. */
-function backOffIfHopeless(core: RaftCore, role: Extract<RaftCore['role'], { name: 'candidate' }>): void {
+function backOffIfElectionLost(core: RaftCore, role: Extract<RaftCore['role'], { name: 'candidate' }>): void {
   if (!role.ballot.hopeless || role.backoffUntilMs >= 0) return;
   role.backoffUntilMs = core.nowMs + core.random.below(Math.max(1, core.options.electionBackoffMaxMs));
 }
@@ -92,7 +92,7 @@ function handleVoteResponse(core: RaftCore, from: number, request: VoteRequest, 
   } else if (role.name === 'candidate' && !request.preVote && request.epoch === core.epoch) {
     role.ballot.record(from, response.granted);
     if (role.ballot.won) core.becomeLeader(role.ballot);
-    else backOffIfHopeless(core, role);
+    else backOffIfElectionLost(core, role);
   }
 }
 

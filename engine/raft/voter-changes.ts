@@ -27,7 +27,7 @@ export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVo
   if (request.kind === 'update-voter' && !isWhole(core, request.voter)) return respond('invalid-request');
   const { leadership } = core.role;
   if (!leadership.announced || leadership.pendingVotersOffset >= 0) return respond('busy');
-  if (core.voters.kraftVersion < 1) return respond(askedOfConfigured(leadership, request));
+  if (core.voters.kraftVersion < 1) return respond(handleStaticVoterChange(leadership, request));
   const changed = changedVoters(core, leadership, request);
   if (typeof changed === 'string') return respond(changed);
   if (changed.equals(core.voters.latest)) return respond('none');
@@ -51,7 +51,7 @@ function isWhole(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxK
 }
 
 /** Static voters (kraft.version 0) may only update their own details, for a later upgrade to dynamic voters. */
-function askedOfConfigured(leadership: RaftLeadership, request: ChangeVotersRequest): RaftError {
+function handleStaticVoterChange(leadership: RaftLeadership, request: ChangeVotersRequest): RaftError {
   if (request.kind !== 'update-voter') return 'unsupported-version';
   return leadership.tell(request.voter) ? 'none' : 'voter-not-found';
 }

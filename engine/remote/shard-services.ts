@@ -70,14 +70,14 @@ export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, 
 /** `disabled`: this node leads the partition, and its topic is not tiered. */
 export type TieringStatus = 'deleted' | 'disabled' | 'kept';
 
-export interface Fates {
+export interface TieringStatuses {
   /** The results are at least as new as this offset of the cluster's metadata. */
   readonly imageOffset: number;
   readonly fates: readonly TieringStatus[];
 }
 
 /** Any shard serves it for all partitions. */
-export const fatesOf: Service<readonly TieredPartition[], Fates> = { name: 'fatesOf' };
+export const fatesOf: Service<readonly TieredPartition[], TieringStatuses> = { name: 'fatesOf' };
 
 /** From a shard, for `millrace status`. */
 export const status: Service<null, TierStatus> = { name: 'status' };

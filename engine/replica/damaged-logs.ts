@@ -64,13 +64,13 @@ export class DamagedLogs {
   }
 
   /**
-   * Checks a newly opened log against its row, and returns null if it is intact. `isClosedWell` means that it was
+   * Checks a newly opened log against its row, and returns null if it is intact. `wasClosedCleanly` means that it was
    * flushed and closed, so the size in the row is exact.
    */
-  check(partition: Partition, log: PartitionLog, isClosedWell: boolean): LogError | null {
+  check(partition: Partition, log: PartitionLog, wasClosedCleanly: boolean): LogError | null {
     const { metadata, nodeId, host } = this.options;
     const { row } = partition.identity;
-    const missing = this.describeLoss(row, log, isClosedWell);
+    const missing = this.describeLoss(row, log, wasClosedCleanly);
     if (missing === null) return null;
     this.foundBytes.set(partition, log.sizeBytes);
     host.replication.countLoss('damagedLogs');
@@ -84,15 +84,18 @@ export class DamagedLogs {
     return null;
   }
 
-  private describeLoss(row: PartitionRow, log: PartitionLog, isClosedWell: boolean): string | null {
+  private describeLoss(row: PartitionRow, log: PartitionLog, wasClosedCleanly: boolean): string | null {
     const { runtime } = this.options.metadata;
     const sizeBytes = runtime.sizeBytes(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
-    const durable = sizeBytes === unknownSize && !isClosedWell ? runtime.recoveryPoint(row) : Number.POSITIVE_INFINITY;
+    const durable =
+      sizeBytes === unknownSize && !wasClosedCleanly ? runtime.recoveryPoint(row) : Number.POSITIVE_INFINITY;
     const endOffset = Math.min(runtime.highWatermark(row), durable);
     if (log.logEndOffset < endOffset) return `it ends at offset ${log.logEndOffset} instead of ${endOffset}`;
-    return isClosedWell && log.sizeBytes < sizeBytes ? `it has ${log.sizeBytes} bytes instead of ${sizeBytes}` : null;
+    return wasClosedCleanly && log.sizeBytes < sizeBytes
+      ? `it has ${log.sizeBytes} bytes instead of ${sizeBytes}`
+      : null;
   }
 
   /** Whether another broker leads, and the controller can no longer elect this replica. */

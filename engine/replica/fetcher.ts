@@ -145,14 +145,14 @@ export class Fetcher {
 
   private isWanted(entry: FollowedEntry): boolean {
     if (entry.isRemoved || entry.backoff !== undefined) return false;
-    return !this.obeysQuota(entry) || !this.options.quota.isExceeded();
+    return !this.isSubjectToQuota(entry) || !this.options.quota.isExceeded();
   }
 
   /**
    * Replication throttling, as during a reassignment: out-of-sync replicas are left out of the fetch while the quota is
    * exceeded.
    */
-  private obeysQuota({ isInSync, state, followed }: FollowedEntry): boolean {
+  private isSubjectToQuota({ isInSync, state, followed }: FollowedEntry): boolean {
     return !isInSync && state === 'fetching' && followed.log.isThrottled;
   }
 
@@ -190,7 +190,7 @@ export class Fetcher {
     for (const entry of partitions.takeChanged(nowMs)) {
       if (this.isWanted(entry)) wanted.push(entry);
       else if (entry.sent !== undefined) leaving.push(entry);
-      if (entry.backoff !== undefined || !this.obeysQuota(entry)) continue;
+      if (entry.backoff !== undefined || !this.isSubjectToQuota(entry)) continue;
       // Quota changes trigger no event, so the next request checks again.
       partitions.markChanged(entry);
       wakeMs = Math.min(wakeMs, nowMs + settings.backoffMs);

@@ -331,7 +331,7 @@ export class Leadership {
 
   /** Withdraws a change that the controller has definitely rejected. */
   withdraw(asked: ProposedChange): void {
-    if (!this.isAbout(asked)) return;
+    if (!this.isCurrentProposal(asked)) return;
     for (const follower of this.followers.values()) {
       if (this.isr.includes(follower.id) || !this.maximalIsr.includes(follower.id)) continue;
       const backoffMs = Math.min(rejectionBackoff.maxMs, rejectionBackoff.stepMs * follower.rejectionCount++);
@@ -347,7 +347,8 @@ export class Leadership {
 
   /** The controller reports the state after the change. */
   altered(asked: ProposedChange, { isr, leaderEpoch, partitionEpoch }: AlterPartitionResult): boolean {
-    if (!this.isAbout(asked) || leaderEpoch !== this.leaderEpoch || partitionEpoch < this.partitionEpoch) return false;
+    if (!this.isCurrentProposal(asked) || leaderEpoch !== this.leaderEpoch || partitionEpoch < this.partitionEpoch)
+      return false;
     this.setIsr(isr);
     this.partitionEpoch = partitionEpoch;
     this.proposed = null;
@@ -355,7 +356,7 @@ export class Leadership {
   }
 
   /** Whether a response is still valid: nothing newer was published or proposed since the request. */
-  isAbout({ leaderEpoch, partitionEpoch }: ProposedChange): boolean {
+  isCurrentProposal({ leaderEpoch, partitionEpoch }: ProposedChange): boolean {
     return this.proposed !== null && this.leaderEpoch === leaderEpoch && this.partitionEpoch === partitionEpoch;
   }
 }

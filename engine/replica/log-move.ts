@@ -223,13 +223,13 @@ export class LogMove implements MovingLog {
     }
     future.submit((error) => {
       if (error !== null) done('target-lost', 0);
-      else if (copiedBytes > 0 && this.isNear(nearBytes)) this.settle(copiedBytes, done);
+      else if (copiedBytes > 0 && this.isLagWithin(nearBytes)) this.settle(copiedBytes, done);
       else if (copiedBytes > 0) done('more', copiedBytes);
       else this.readFailed(new LogError('corrupt', 'a batch to be copied is corrupt'), done);
     });
   }
 
-  private isNear(nearBytes: number): boolean {
+  private isLagWithin(nearBytes: number): boolean {
     const { log } = this.partition;
     return !this.isEnded && log.bytesBetween(this.future.logEndOffset, log.logEndOffset) <= nearBytes;
   }

@@ -247,10 +247,10 @@ export class LogMoves {
     const buffer = this.take(tracked);
     move.step(buffer, (step, copiedBytes) => {
       this.throttle.record(copiedBytes);
-      if (move.isEnded) this.giveBack(tracked, buffer);
+      if (move.isEnded) this.releaseBuffer(tracked, buffer);
       else if (step === 'caught-up' && this.maySwap(move)) this.swap(tracked, buffer);
       else {
-        this.giveBack(tracked, buffer);
+        this.releaseBuffer(tracked, buffer);
         this.publish(move);
         this.stepped(tracked, step);
       }
@@ -267,7 +267,7 @@ export class LogMoves {
     return this.buffers.pop() ?? new Uint8Array(this.options.host.moves.copyBytes());
   }
 
-  private giveBack(tracked: Tracked, buffer: Uint8Array): void {
+  private releaseBuffer(tracked: Tracked, buffer: Uint8Array): void {
     this.running -= 1;
     tracked.isBusy = false;
     if (this.moves.size > 0) this.buffers.push(buffer);
@@ -307,7 +307,7 @@ export class LogMoves {
     const { partition } = move;
     this.options.names.run(partition.name, (release) => {
       const leave = (step: MoveStep): void => {
-        this.giveBack(tracked, buffer);
+        this.releaseBuffer(tracked, buffer);
         if (!move.isEnded) this.stepped(tracked, step);
         release();
       };

@@ -28,12 +28,12 @@ export class PartitionLogOpener {
     this.options = options;
   }
 
-  /** `isFirst`: the log has no files yet. `isClosedWell`: it needs no recovery. */
+  /** `isFirst`: the log has no files yet. `wasClosedCleanly`: it needs no recovery. */
   open(
     directory: LogDirectory,
     partition: Partition,
     isFirst: boolean,
-    isClosedWell: boolean,
+    wasClosedCleanly: boolean,
     opened: LogDone<PartitionLog>,
   ): void {
     const { runtime, environment, host, damaged } = this.options;
@@ -51,8 +51,8 @@ export class PartitionLogOpener {
           partition: index,
           topicId,
           config: host.settingsOf(topicRow).log,
-          cleanShutdown: isClosedWell,
-          wasOpen: !isNew && isClosedWell && runtime.sizeBytes(row) > 0,
+          cleanShutdown: wasClosedCleanly,
+          wasOpen: !isNew && wasClosedCleanly && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
           logStartOffset: isNew ? 0 : runtime.logStartOffset(row),
           highWatermark: isNew ? 0 : runtime.highWatermark(row),
@@ -62,7 +62,7 @@ export class PartitionLogOpener {
       );
     open(isFirst, (error, log) => {
       const isKnown = error === null && !isFirst && !partition.published.isForgotten;
-      const damage = isKnown ? damaged.check(partition, log, isClosedWell) : null;
+      const damage = isKnown ? damaged.check(partition, log, wasClosedCleanly) : null;
       if (damage !== null) {
         log.close(() => opened(damage, log));
         return;

@@ -259,7 +259,7 @@ export class Partition implements AppendTarget {
   switchTo(log: PartitionLog, disk: Disk): void {
     assert(this.gate.isHeld, 'partition: its log is in use');
     assert(log.logEndOffset === this.log.logEndOffset, 'partition: only a complete future log may replace a log');
-    log.keepUpWith(this.log);
+    log.inheritStateFrom(this.log);
     this.openLog = log;
     this.logDisk = disk;
     this.publisher.begin(log);

@@ -38,7 +38,7 @@ export class RefusedProducers {
 
   /** A batch was refused with `code`. `known`: the producers of the partition's log, null while the log is not open. */
   refused({ bytes, from, length }: Append, code: number, known: ProducerState | null): void {
-    if (length < batchHeaderBytes || !isSentAgain(code)) return;
+    if (length < batchHeaderBytes || !willClientRetry(code)) return;
     const producerId = readProducerKey(bytes, from + batchLayout.producerId);
     if (producerId < 0 || known?.entryOf(producerId) !== undefined) return;
     const epoch = batchProducerEpoch(bytes, from);
@@ -71,7 +71,7 @@ export class RefusedProducers {
 }
 
 /** Clients split a batch that is too large into smaller ones, which begin with the same sequence number. */
-function isSentAgain(code: number): boolean {
+function willClientRetry(code: number): boolean {
   return isRetriable(code) || code === errorCode.MESSAGE_TOO_LARGE;
 }
 

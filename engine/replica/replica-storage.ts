@@ -92,8 +92,8 @@ export class ReplicaStorage {
     }
     const isClosedHere = this.tables.closedHere.has(row);
     // Any files found for a new log were left by a shard that died while removing them.
-    const isClosedWell = !isNew && (directory.isClean || isClosedHere);
-    this.opener.open(directory, partition, isNew, isClosedWell, (error, log) => {
+    const wasClosedCleanly = !isNew && (directory.isClean || isClosedHere);
+    this.opener.open(directory, partition, isNew, wasClosedCleanly, (error, log) => {
       if (error !== null) {
         this.notOpened(directory, partition, isNew, error);
         release();

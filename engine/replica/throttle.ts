@@ -26,16 +26,16 @@ export class ReplicationThrottle {
 
   /** A follower that is out of sync gets nothing while the leader's quota is exceeded. */
   holdsBack(follower: NodeId, leadership: Leadership | null): boolean {
-    if (!this.isOfLeader || leadership?.isr.includes(follower) === true) return false;
+    if (!this.isLeaderThrottled || leadership?.isr.includes(follower) === true) return false;
     return this.host.leaderQuota.isExceeded();
   }
 
   /** Counts bytes sent to a follower, whether it is in sync or not. */
   sent(bytes: number): void {
-    if (this.isOfLeader) this.host.leaderQuota.record(bytes);
+    if (this.isLeaderThrottled) this.host.leaderQuota.record(bytes);
   }
 
-  private get isOfLeader(): boolean {
+  private get isLeaderThrottled(): boolean {
     return this.names(this.settings().leaderThrottled);
   }
 

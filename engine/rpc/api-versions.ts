@@ -41,7 +41,7 @@ export function servedRanges({ apiKeys }: ApiVersionsResponse): ServedRanges {
 }
 
 /** The newest version of an API in both ranges, -1 if there is none. */
-export function newestOfBoth(served: VersionRange | undefined, spoken: VersionRange): number {
+export function highestCommonVersion(served: VersionRange | undefined, spoken: VersionRange): number {
   if (served === undefined) return -1;
   const version = Math.min(served.max, spoken.max);
   return version >= Math.max(served.min, spoken.min) ? version : -1;

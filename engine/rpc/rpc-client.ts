@@ -97,7 +97,7 @@ export class RpcClient implements RequestSender {
     const connection = this.#connection;
     this.#connection = null;
     connection?.drop();
-    this.#giveUp([...this.#takeQueue(), ...(connection?.takePending() ?? [])]);
+    this.#failCalls([...this.#takeQueue(), ...(connection?.takePending() ?? [])]);
   }
 
   #connect(): void {
@@ -128,7 +128,7 @@ export class RpcClient implements RequestSender {
     this.#connection = null;
     this.#backOff();
     const pending = connection.takePending();
-    this.#giveUp(connection.isOpen ? pending : [...pending, ...this.#takeQueue()]);
+    this.#failCalls(connection.isOpen ? pending : [...pending, ...this.#takeQueue()]);
   }
 
   /** Reconnects immediately if the peer has responded since the last failure. */
@@ -159,7 +159,7 @@ export class RpcClient implements RequestSender {
     return calls;
   }
 
-  #giveUp(calls: readonly Call[]): void {
+  #failCalls(calls: readonly Call[]): void {
     for (const call of calls) call.timer.cancel();
     for (const call of calls) call.onResponse(null);
   }

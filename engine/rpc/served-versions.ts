@@ -1,8 +1,14 @@
 import type { RequestSender } from '../base/request-sender.ts';
-import { askApiVersions, namedSoftwareVersion, newestOfBoth, type ServedRanges, servedRanges } from './api-versions.ts';
+import {
+  askApiVersions,
+  highestCommonVersion,
+  namedSoftwareVersion,
+  type ServedRanges,
+  servedRanges,
+} from './api-versions.ts';
 
 /** The versions of an API that this node can use. */
-export interface SpokenVersions {
+export interface UsableVersions {
   readonly apiKey: number;
   readonly lowestVersion: number;
   readonly highestVersion: number;
@@ -26,10 +32,10 @@ export class ServedVersions {
   }
 
   /** Chooses the newest version that both know. */
-  choose({ apiKey, lowestVersion, highestVersion }: SpokenVersions, chosen: Chosen): void {
+  choose({ apiKey, lowestVersion, highestVersion }: UsableVersions, chosen: Chosen): void {
     const spoken = { min: lowestVersion, max: highestVersion };
     const choose = (ranges: ServedRanges | null): void => {
-      chosen(ranges === null ? null : newestOfBoth(ranges.get(apiKey), spoken));
+      chosen(ranges === null ? null : highestCommonVersion(ranges.get(apiKey), spoken));
     };
     if (this.#ranges !== null) choose(this.#ranges);
     else if (this.#waiting !== null) this.#waiting.push(choose);

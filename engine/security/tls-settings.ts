@@ -56,7 +56,7 @@ function listOf(text: string): string[] {
 }
 
 /** TLS 1.3 cipher suites have the same names in Java and OpenSSL. */
-function isOfTls13(suite: string): boolean {
+function isTls13Suite(suite: string): boolean {
   return /^TLS_(AES|CHACHA20)_/.test(suite);
 }
 
@@ -66,7 +66,7 @@ function isOfTls13(suite: string): boolean {
  */
 function opensslName(suite: string): string {
   const match = /^(?:TLS|SSL)_(.+)_WITH_(.+)$/.exec(suite);
-  if (match === null || isOfTls13(suite)) return suite;
+  if (match === null || isTls13Suite(suite)) return suite;
   const [, exchange = '', cipher = ''] = match;
   const words = cipher
     .replace(/^AES_(\d+)_CBC_/, 'AES$1_')

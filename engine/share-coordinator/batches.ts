@@ -7,10 +7,14 @@ import type { StateBatch } from '../protocol/share-state.ts';
  */
 
 /** Sorts and merges arbitrary batches, dropping the records below `startOffset`. */
-export function tidied(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
+export function normalizeBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   if (batches.length <= 1) return combined(batches, [], startOffset);
   const half = batches.length >> 1;
-  return combined(tidied(batches.slice(0, half), startOffset), tidied(batches.slice(half), startOffset), startOffset);
+  return combined(
+    normalizeBatches(batches.slice(0, half), startOffset),
+    normalizeBatches(batches.slice(half), startOffset),
+    startOffset,
+  );
 }
 
 /** Merges two sorted lists of non-overlapping batches in one pass, without the records below `startOffset`. */
@@ -25,7 +29,7 @@ export function combined(left: readonly StateBatch[], right: readonly StateBatch
     if (a === never && b === never) return all;
     from = Math.max(from, Math.min(a.firstOffset, b.firstOffset));
     const to = Math.min(endOfPiece(a, from), endOfPiece(b, from));
-    const isLeft = b.firstOffset > from || (a.firstOffset <= from && !wins(b, a));
+    const isLeft = b.firstOffset > from || (a.firstOffset <= from && !takesPrecedence(b, a));
     add(all, isLeft ? a : b, from, to);
     from = to + 1;
   }
@@ -48,7 +52,7 @@ function endOfPiece({ firstOffset, lastOffset }: StateBatch, from: number): numb
   return firstOffset > from ? firstOffset - 1 : lastOffset;
 }
 
-function wins(a: StateBatch, b: StateBatch): boolean {
+function takesPrecedence(a: StateBatch, b: StateBatch): boolean {
   return (a.deliveryCount - b.deliveryCount || a.deliveryState - b.deliveryState) > 0;
 }
 

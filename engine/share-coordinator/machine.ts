@@ -85,7 +85,7 @@ export class ShareStateMachine
   private effects: MachineEffect<readonly StateResult[], StateRecord, Prune>[] = [];
   private now: Moment = { monotonicMs: 0, wallMs: 0 };
   private readonly deadlines = new Deadlines();
-  private readonly lateness = new Deadline(() => this.giveUp(errorCode.COORDINATOR_NOT_AVAILABLE));
+  private readonly lateness = new Deadline(() => this.failAll(errorCode.COORDINATOR_NOT_AVAILABLE));
   private readonly pruning = new Deadline(() => this.prune());
   private readonly cooling = new Deadline(() => this.repeatColdStates());
 
@@ -113,7 +113,7 @@ export class ShareStateMachine
     if (this.tailLength < 0) return;
     this.now = now;
     this.tailLength = -1;
-    this.goOn();
+    this.resumeWrites();
   }
 
   loaded(now: Moment): void {
@@ -162,13 +162,13 @@ export class ShareStateMachine
       const later = this.takeWaiting();
       for (const task of [...tasks, ...later]) this.waiting.push(task);
     } else for (const task of tasks) task.done(stateResult(appendErrorOf(code)));
-    this.goOn();
+    this.resumeWrites();
   }
 
   topicsDeleted(topics: readonly { readonly id: string }[], now: Moment): void {
     this.now = now;
     const ids = new Set(topics.map(({ id }) => id));
-    for (const [id, { key }] of this.states) if (ids.has(key.topicId)) this.tend(id, tombstoneOf);
+    for (const [id, { key }] of this.states) if (ids.has(key.topicId)) this.writeInBackground(id, tombstoneOf);
     this.work();
   }
 
@@ -187,7 +187,7 @@ export class ShareStateMachine
 
   unload(now: Moment): void {
     this.now = now;
-    this.giveUp(errorCode.NOT_COORDINATOR);
+    this.failAll(errorCode.NOT_COORDINATOR);
   }
 
   takeEffects(): MachineEffect<readonly StateResult[], StateRecord, Prune>[] {
@@ -197,7 +197,7 @@ export class ShareStateMachine
   }
 
   /** The outcome of the write or of the loading is known, so the next batch can be written. */
-  private goOn(): void {
+  private resumeWrites(): void {
     this.isLate = false;
     this.deadlines.cancel(this.lateness);
     this.work();
@@ -232,7 +232,7 @@ export class ShareStateMachine
   }
 
   /** Fails all callers. In-flight records still take effect if they commit. */
-  private giveUp(code: number): void {
+  private failAll(code: number): void {
     this.isLate = true;
     for (const task of [...(this.writing?.tasks.splice(0) ?? []), ...this.takeWaiting()]) task.done(stateResult(code));
   }
@@ -277,14 +277,14 @@ export class ShareStateMachine
     const isAnyNew = this.states.values().some(({ value }) => value.createTimestamp === value.writeTimestamp);
     for (const [id, { key, value }] of this.states) {
       const isCold = this.now.wallMs - Number(value.writeTimestamp) >= config.coldIntervalMs;
-      if (partitionCount(key.topicId) === 0) this.tend(id, tombstoneOf);
-      else if (isAnyNew && isCold) this.tend(id, (state) => repeated(state, this.now.wallMs));
+      if (partitionCount(key.topicId) === 0) this.writeInBackground(id, tombstoneOf);
+      else if (isAnyNew && isCold) this.writeInBackground(id, (state) => repeated(state, this.now.wallMs));
     }
     this.work();
   }
 
   /** Writes a record that no caller waits for. After a failure, the next search for cold states finds it again. */
-  private tend(id: string, recordOf: (state: ShareState) => StateRecord): void {
+  private writeInBackground(id: string, recordOf: (state: ShareState) => StateRecord): void {
     const result = stateResult(0);
     this.waiting.push({
       id,

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { ShareKey } from '../protocol/share-state.ts';
-import { combined, tidied } from './batches.ts';
+import { combined, normalizeBatches } from './batches.ts';
 import type { StateRecord, StateSnapshot } from './records.ts';
 
 /** The immutable state of a share partition after replaying its records. */
@@ -54,7 +54,7 @@ export function stateAfter(
   const fencingEpoch = Math.max(before?.fencingEpoch ?? value.leaderEpoch, value.leaderEpoch);
   const updates = before?.updates ?? 0;
   if (record.kind === 'snapshot') {
-    const tidy = { ...record.value, stateBatches: tidied(value.stateBatches, value.startOffset) };
+    const tidy = { ...record.value, stateBatches: normalizeBatches(value.stateBatches, value.startOffset) };
     return { key, value: tidy, fencingEpoch, updates: updates >= updatesPerSnapshot ? 0 : updates };
   }
   const old = before?.value ?? { ...noSnapshot, snapshotEpoch: value.snapshotEpoch };
@@ -64,7 +64,7 @@ export function stateAfter(
     leaderEpoch: value.leaderEpoch === -1 ? old.leaderEpoch : value.leaderEpoch,
     startOffset,
     deliveryCompleteCount: value.deliveryCompleteCount,
-    stateBatches: combined(old.stateBatches, tidied(value.stateBatches, startOffset), startOffset),
+    stateBatches: combined(old.stateBatches, normalizeBatches(value.stateBatches, startOffset), startOffset),
   };
   return { key, value: updated, fencingEpoch, updates: updates + 1 };
 }

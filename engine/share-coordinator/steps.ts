@@ -1,7 +1,7 @@
 import { errorCode } from '../protocol/errors.ts';
 import { type StateResult, type StateStep, type StateWrite, stateResult } from '../protocol/share-state.ts';
 import { isWritable } from '../protocol/utf8.ts';
-import { combined, tidied } from './batches.ts';
+import { combined, normalizeBatches } from './batches.ts';
 import type { StateRecord } from './records.ts';
 import type { ShareState } from './state.ts';
 
@@ -91,7 +91,9 @@ function isTooLarge({ value }: ShareState, change: StateWrite): boolean {
   // Each new batch can also split an old one.
   if (value.stateBatches.length + 2 * change.stateBatches.length <= maxBatches) return false;
   const startOffset = Math.max(value.startOffset, change.startOffset);
-  return combined(value.stateBatches, tidied(change.stateBatches, startOffset), startOffset).length > maxBatches;
+  return (
+    combined(value.stateBatches, normalizeBatches(change.stateBatches, startOffset), startOffset).length > maxBatches
+  );
 }
 
 type Progress = Pick<StateWrite, 'startOffset' | 'deliveryCompleteCount'>;
@@ -108,7 +110,7 @@ function recordOf(state: ShareState, change: StateWrite, leaderEpoch: number, fa
   const { key, value: old } = state;
   const { startOffset, deliveryCompleteCount } = furthest(old, change);
   const { snapshotEpoch, stateEpoch } = old;
-  const stateBatches = tidied(change.stateBatches, startOffset);
+  const stateBatches = normalizeBatches(change.stateBatches, startOffset);
   const update = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
   if (state.updates < facts.updatesPerSnapshot) return { kind: 'update', key, value: update };
   const whole = { stateEpoch, stateBatches: combined(old.stateBatches, stateBatches, startOffset) };

@@ -9,7 +9,7 @@ import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { readOldRecords } from '../protocol/records/upgrade-old-batch.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
-import type { GivenUp } from './share-partition.ts';
+import type { DeadLetterRange } from './share-partition.ts';
 
 /** A shard inflates no more than this to copy a record. */
 const maxInflatedBytes = 32 * 1024 * 1024;
@@ -38,7 +38,7 @@ export function letterBytes({ key, value, headers }: Letter): number {
 }
 
 /** Builds one record's dead letter, with the KIP-1191 headers and texts that identify the original. */
-export function deadLetter(origin: Origin, offset: number, of: GivenUp, record: Letter | undefined): Letter {
+export function deadLetter(origin: Origin, offset: number, of: DeadLetterRange, record: Letter | undefined): Letter {
   const texts = [
     [deadLetterHeader.topic, origin.topic],
     [deadLetterHeader.partition, origin.partition],

@@ -21,7 +21,7 @@ export interface StateChanges {
 }
 
 /** Records that are waiting to be written to the dead-letter topic. */
-export interface GivenUp {
+export interface DeadLetterRange {
   readonly first: number;
   readonly last: number;
   readonly deliveryCount: number;
@@ -68,7 +68,11 @@ export class SharePartition {
         } else if (deliveryState === recordState.acknowledged || deliveryState === recordState.archived) {
           spans.restoreState(span, deliveryState);
         } else if (span.state === recordState.available) {
-          this.comeBack(span, earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount), nowMs);
+          this.delayRedelivery(
+            span,
+            earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount),
+            nowMs,
+          );
         }
       }
     }
@@ -137,7 +141,7 @@ export class SharePartition {
         if (type === acknowledgeType.accept) this.change(span, recordState.acknowledged);
         else if (type === acknowledgeType.release && isUncounted) this.undoDelivery(span);
         else if (type === acknowledgeType.release) this.release(span, nowMs, true);
-        else if (type === acknowledgeType.reject) this.giveUp(span, true);
+        else if (type === acknowledgeType.reject) this.archiveOrDeadLetter(span, true);
         else if (type === acknowledgeType.gap) this.change(span, recordState.archived);
         else span.dueMs = this.dueAt(nowMs + lockMs);
         if (span.state === recordState.archiving) span.errorMessage = errorMessage;
@@ -154,7 +158,7 @@ export class SharePartition {
   }
 
   /** The member never got these records, so their delivery does not count. */
-  giveBack(memberId: string, acquired: readonly Acquired[]): void {
+  releaseUndelivered(memberId: string, acquired: readonly Acquired[]): void {
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
       for (const span of this.spans.between(firstOffset, lastOffset)) {
         if (isLockedBy(span, memberId) && span.deliveryCount === deliveryCount) this.undoDelivery(span);
@@ -208,7 +212,7 @@ export class SharePartition {
   }
 
   /** The records whose dead letters are to be written, by rising offset. */
-  deadLetters(): GivenUp[] {
+  deadLetters(): DeadLetterRange[] {
     return this.spans.list.filter(({ state }) => state === recordState.deadLetter).map((span) => ({ ...span }));
   }
 
@@ -259,7 +263,8 @@ export class SharePartition {
   /** The delivery count limit may have been lowered since the records were released. */
   private applyLimit(deliveryLimit: number): void {
     for (const span of this.spans.list) {
-      if (span.state === recordState.available && span.deliveryCount >= deliveryLimit) this.giveUp(span, false);
+      if (span.state === recordState.available && span.deliveryCount >= deliveryLimit)
+        this.archiveOrDeadLetter(span, false);
     }
   }
 
@@ -273,20 +278,20 @@ export class SharePartition {
     span.wasReleased = isByMember;
     const settings = this.settings();
     if (span.deliveryCount >= settings.deliveryLimit) {
-      this.giveUp(span, false);
+      this.archiveOrDeadLetter(span, false);
       return;
     }
     this.change(span, recordState.available);
-    this.comeBack(span, nowMs + pauseMs(settings, span.deliveryCount), nowMs);
+    this.delayRedelivery(span, nowMs + pauseMs(settings, span.deliveryCount), nowMs);
   }
 
-  private comeBack(span: Span, atMs: number, nowMs: number): void {
+  private delayRedelivery(span: Span, atMs: number, nowMs: number): void {
     if (atMs <= nowMs) return;
     this.spans.setState(span, recordState.paused);
     span.dueMs = this.dueAt(atMs);
   }
 
-  private giveUp(span: Span, isRejected: boolean): void {
+  private archiveOrDeadLetter(span: Span, isRejected: boolean): void {
     span.isRejected = isRejected;
     this.change(span, this.settings().deadLetterTopic === null ? recordState.archived : recordState.archiving);
   }

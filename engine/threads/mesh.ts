@@ -297,7 +297,7 @@ export class Mesh {
   }
 
   /** Releases this thread's reference to one of the peer's chunks. */
-  giveBack(link: Link, chunk: ChunkRef): void {
+  releaseChunk(link: Link, chunk: ChunkRef): void {
     if (link.isDead) return;
     link.returns.add(chunk);
     this.wroteTo(link);
@@ -328,7 +328,7 @@ export class Mesh {
   /** Decodes a message that a peer put into one of its chunks, and gives the chunk back. */
   receiveMessage(link: Link, chunk: ChunkRef, length: number): unknown {
     const message = this.options.codec.decode(link.arena.view(chunk, 0, length).slice());
-    this.giveBack(link, chunk);
+    this.releaseChunk(link, chunk);
     return message;
   }
 
@@ -390,7 +390,7 @@ export class Mesh {
   private receiveControl(link: Link, words: Int32Array, position: number): void {
     const chunk = words[position + descriptorWord.chunk]!;
     const bytes = link.arena.view(chunk, 0, words[position + descriptorWord.length]!).slice();
-    this.giveBack(link, chunk);
+    this.releaseChunk(link, chunk);
     const { inboundPieces } = link;
     inboundPieces.push(bytes);
     if (words[position + descriptorWord.argument] === 1) return;

@@ -26,8 +26,8 @@ export function decisionOn(
 export function producerReply(code: number, transaction: Transaction | null, needsProducerId: boolean): ProducerReply {
   return {
     errorCode: code,
-    producerId: code === 0 && transaction !== null ? clientsId(transaction) : noProducerId,
-    epoch: code === 0 && transaction !== null ? clientsEpoch(transaction) : noEpoch,
+    producerId: code === 0 && transaction !== null ? clientProducerId(transaction) : noProducerId,
+    epoch: code === 0 && transaction !== null ? clientProducerEpoch(transaction) : noEpoch,
     needsProducerId,
   };
 }
@@ -46,11 +46,11 @@ export function markersOf({ id, transaction }: TransactionEntry): TransactionMar
 }
 
 /** A producer whose epochs are exhausted gets its next producer ID in the response to its last EndTxn. */
-function clientsId({ producerId, nextProducerId }: Transaction): bigint {
+function clientProducerId({ producerId, nextProducerId }: Transaction): bigint {
   return nextProducerId === noProducerId ? producerId : nextProducerId;
 }
 
-function clientsEpoch({ epoch, nextProducerId }: Transaction): number {
+function clientProducerEpoch({ epoch, nextProducerId }: Transaction): number {
   return nextProducerId === noProducerId ? epoch : 0;
 }
 

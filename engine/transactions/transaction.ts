@@ -34,7 +34,7 @@ export interface Transaction {
 /** The first transaction protocol version that bumps the epoch with each transaction. */
 export const versionWithEpochs = 2;
 
-export function isEpochUsedUp(epoch: number): boolean {
+export function isEpochExhausted(epoch: number): boolean {
   return epoch >= maxEpoch - 1;
 }
 

@@ -7,7 +7,7 @@ import { errorCode } from '../protocol/errors.ts';
 import {
   contains,
   isEnding,
-  isEpochUsedUp,
+  isEpochExhausted,
   joined,
   maxEpoch,
   noEpoch,
@@ -78,7 +78,7 @@ export function decideInit(
   };
   // A transaction timeout fenced the producer's last usable epoch, so it cannot be bumped again.
   const hasUsedLast = epoch === maxEpoch && expected?.epoch === lastEpoch;
-  if (isEpochUsedUp(epoch) && (expected === null || expected.epoch === epoch || hasUsedLast)) {
+  if (isEpochExhausted(epoch) && (expected === null || expected.epoch === epoch || hasUsedLast)) {
     if (freshProducerId === null) return needsProducerId;
     return begin({ producerId: freshProducerId, epoch: 0, lastEpoch: expected === null ? noEpoch : expected.epoch });
   }
@@ -92,7 +92,7 @@ export function decideInit(
 
 function isKnownProducer(transaction: Transaction, expected: ProducerClaim): boolean {
   if (transaction.epoch === noEpoch || expected.producerId === transaction.producerId) return true;
-  return expected.producerId === transaction.previousProducerId && isEpochUsedUp(expected.epoch);
+  return expected.producerId === transaction.previousProducerId && isEpochExhausted(expected.epoch);
 }
 
 export function decideAddPartitions(
@@ -171,7 +171,7 @@ function decideEndWithEpochs(
   const { producerId, epoch, isCommit, clientVersion } = request;
   const { state } = transaction;
   const isRepeatedOverflow =
-    transaction.previousProducerId === producerId && isEpochUsedUp(epoch) && transaction.epoch === 0;
+    transaction.previousProducerId === producerId && isEpochExhausted(epoch) && transaction.epoch === 0;
   const isRepeated = isRepeatedOverflow || transaction.epoch === epoch + 1;
   if (transaction.producerId !== producerId && !isRepeatedOverflow)
     return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -189,8 +189,8 @@ function decideEndWithEpochs(
   }
   // An abort without partitions is still recorded, to bump the epoch. A commit without partitions is invalid.
   if (state !== 'Ongoing' && isCommit) return refuse(errorCode.INVALID_TXN_STATE);
-  if (isEpochUsedUp(transaction.epoch) && freshProducerId === null) return needsProducerId;
-  const nextProducerId = isEpochUsedUp(transaction.epoch) ? freshProducerId! : noProducerId;
+  if (isEpochExhausted(transaction.epoch) && freshProducerId === null) return needsProducerId;
+  const nextProducerId = isEpochExhausted(transaction.epoch) ? freshProducerId! : noProducerId;
   const started = state === 'Ongoing' ? transaction : { ...transaction, startMs: nowMs };
   return next(prepared(started, isCommit, clientVersion, nextProducerId, nowMs));
 }

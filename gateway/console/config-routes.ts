@@ -129,11 +129,11 @@ async function setUpQueue(client: Client, name: string, set: ReadonlyMap<string,
   const topic = set.get('errors.deadletterqueue.topic.name') ?? '';
   // Validate first, so that invalid configs do not leave a topic behind.
   await setConfigs(client, group, set, true);
-  if (topic !== '') await needDeadLetterTopic(client, topic);
+  if (topic !== '') await ensureDeadLetterTopic(client, topic);
   await setConfigs(client, group, set);
 }
 
-async function needDeadLetterTopic(client: Client, name: string): Promise<void> {
+async function ensureDeadLetterTopic(client: Client, name: string): Promise<void> {
   if ((await client.admin.findTopic(name)) !== null) {
     if (await takesDeadLetters(client, name)) return;
     throw new HttpError(

@@ -93,12 +93,12 @@ async function inTopic<T>(
   throw new HttpError(404, `${topic} is not a dead-letter topic: it does not have ${enableKey}=true`);
 }
 
-function letterPlace(call: Call) {
+function letterPosition(call: Call) {
   return { partition: call.count('partition') ?? 0, offset: call.count('offset') ?? 0 };
 }
 
 async function page(client: Client, topic: string, call: Call): Promise<object> {
-  const search = { group: call.text('group') || undefined, from: letterPlace(call), limit: lettersOnPage };
+  const search = { group: call.text('group') || undefined, from: letterPosition(call), limit: lettersOnPage };
   const { letters, next } = await listDeadLetters(client, topic, search);
   return { letters: letters.map(summaryOf), next };
 }
@@ -123,7 +123,7 @@ function summaryOf(letter: DeadLetter): object {
 
 /** Decodes the record with its source topic's schema. */
 async function failedRecord({ payloads }: ConsoleServices, client: Client, topic: string, call: Call): Promise<object> {
-  const { letter, record } = await readDeadLetter(client, topic, letterPlace(call));
+  const { letter, record } = await readDeadLetter(client, topic, letterPosition(call));
   if (record === null) return { record };
   const read = { ...letter, ...letter.source, ...record, timestampType: 'CreateTime' } as const;
   return { record: await describedRecord(payloads, read, true) };

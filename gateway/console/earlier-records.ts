@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 import type { DescribedRecord } from '../shared/readable.ts';
-import { maxScanMs, type Stretch, scan } from './scan.ts';
+import { maxScanMs, type ScanRange, scan } from './scan.ts';
 
 export interface Match {
   readonly record: DescribedRecord & Pick<ReadRecord, 'isTransactional'>;
@@ -19,7 +19,7 @@ export interface EarlierRecords {
   readonly matches: readonly Match[];
   readonly scannedCount: number;
   /** The ranges left at the timeout; empty if the search completed. */
-  readonly unsearched: readonly Stretch[];
+  readonly unsearched: readonly ScanRange[];
 }
 
 /**
@@ -28,7 +28,7 @@ export interface EarlierRecords {
  */
 export async function searchBackward(
   client: Client,
-  ranges: readonly Stretch[],
+  ranges: readonly ScanRange[],
   search: EarlierSearch,
 ): Promise<EarlierRecords> {
   const deadlineMs = performance.now() + maxScanMs;

@@ -8,7 +8,7 @@ import { type Filter, parseFilter } from '../shared/filter.ts';
 import { describedRecord, originalParts } from '../shared/readable.ts';
 import { type Match, searchBackward } from './earlier-records.ts';
 import { timeIn } from './place-text.ts';
-import { type Stretch, scan } from './scan.ts';
+import { type ScanRange, scan } from './scan.ts';
 import type { ConsoleServices } from './services.ts';
 import { withTransactionStates } from './transaction-states.ts';
 
@@ -61,7 +61,7 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   const before = call.text('before');
   const ranges = await wholePartitions(client, places);
   // With `before`, only earlier records are left to search.
-  const stretches = await stretchesFrom(client, ranges, before ?? from, last);
+  const stretches = await scanRangesFrom(client, ranges, before ?? from, last);
   const found: Match[] = [];
   let bytes = 0;
   const { count, isWhole, next } = await scan(client, before === undefined ? stretches : [], async (record) => {
@@ -87,7 +87,7 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   };
 }
 
-async function wholePartitions({ admin }: Client, places: readonly TopicPartition[]): Promise<Stretch[]> {
+async function wholePartitions({ admin }: Client, places: readonly TopicPartition[]): Promise<ScanRange[]> {
   const [starts, ends] = await Promise.all(
     (['earliest', 'latest'] as const).map((at) => admin.offsets(places.map((place) => ({ ...place, at })))),
   );
@@ -98,13 +98,13 @@ async function wholePartitions({ admin }: Client, places: readonly TopicPartitio
  * The ranges from `from` to each partition's end. `from` is `last`, `earliest`, an offset, a time, or `P:OFFSET,…` from
  * a response's `next` or `before`. Throws HttpError.
  */
-async function stretchesFrom(
+async function scanRangesFrom(
   { admin }: Client,
-  ranges: readonly Stretch[],
+  ranges: readonly ScanRange[],
   from: string,
   last: number,
-): Promise<Stretch[]> {
-  const stretches = (offsetIn: (place: TopicPartition, end: number, index: number) => number): Stretch[] =>
+): Promise<ScanRange[]> {
+  const stretches = (offsetIn: (place: TopicPartition, end: number, index: number) => number): ScanRange[] =>
     ranges.map((range, index) => ({ ...range, from: Math.max(range.from, offsetIn(range, range.end, index)) }));
   if (/^\d+:\d+(,\d+:\d+)*$/.test(from)) {
     const each = new Map(from.split(',').map((part) => part.split(':').map(Number) as [number, number]));

@@ -5,7 +5,7 @@ import type { IsolationLevel } from '../../client/list-offsets.ts';
 import type { ReadRecord } from '../../client/read-records.ts';
 
 /** An offset range in a partition. `end` is exclusive. */
-export interface Stretch extends TopicPartition {
+export interface ScanRange extends TopicPartition {
   readonly from: number;
   readonly end: number;
 }
@@ -25,7 +25,7 @@ export const maxScanMs = 3000;
 /** Reads records until the stretches end, `take` returns false, or the scan times out. */
 export async function scan(
   client: Client,
-  stretches: readonly Stretch[],
+  stretches: readonly ScanRange[],
   take: (record: ReadRecord) => Promise<boolean>,
   isolation: IsolationLevel = 'read_uncommitted',
 ): Promise<Scanned> {

@@ -56,7 +56,7 @@ export async function listen(
   const isLocal = isLoopback(host) || isOpen;
   const encryption = isEncrypted === true ? await encryptionOf(certificates) : undefined;
   const server = createAdaptorServer({
-    fetch: (request, env) => refusePages(request, isLocal, allowed) ?? respond(request, env.incoming),
+    fetch: (request, env) => rejectCrossSite(request, isLocal, allowed) ?? respond(request, env.incoming),
     // Node's own `Response` wraps every string in a stream, which takes longer than most handlers.
     overrideGlobalObjects: true,
     ...(encryption !== undefined && { createServer }),
@@ -101,7 +101,11 @@ async function encryptionOf(certificates: CertificateSource | undefined): Promis
  * Protects loopback listeners from other sites' pages, whether they use DNS rebinding or submit forms. Cross-site
  * changes are rejected on other addresses too, because they could use the browser's stored credentials.
  */
-function refusePages({ headers, method }: Request, isLocal: boolean, allowed: readonly string[]): Response | undefined {
+function rejectCrossSite(
+  { headers, method }: Request,
+  isLocal: boolean,
+  allowed: readonly string[],
+): Response | undefined {
   if (isLocal && !namesThisMachine(headers.get('host') ?? undefined, allowed)) {
     return refused(
       421,

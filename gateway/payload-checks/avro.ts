@@ -1,5 +1,5 @@
 import type { AvroField, AvroSchema } from '../registry/avro/schema.ts';
-import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
+import { checkText, type PayloadValidator, reasonOf, SchemaViolation } from './schema-violation.ts';
 
 /** Records can be recursive, so a value could otherwise overflow the stack. */
 const maxLevels = 500;
@@ -7,7 +7,7 @@ const maxLevels = 500;
 const maxEmptyItems = 100_000;
 
 /** Validates values against an Avro schema without decoding them. */
-export function avroMisfits(schema: AvroSchema): FindMisfit {
+export function avroValidator(schema: AvroSchema): PayloadValidator {
   // Serializers write top-level bytes without a length prefix.
   if (schema.kind === 'bytes') return () => null;
   return (content) => {
@@ -30,7 +30,7 @@ class AvroWalk {
   all(schema: AvroSchema): void {
     this.value(schema);
     const left = this.bytes.length - this.at;
-    if (left > 0) throw new Misfit(`${left} bytes are left over`);
+    if (left > 0) throw new SchemaViolation(`${left} bytes are left over`);
   }
 
   private value(schema: AvroSchema): void {
@@ -39,11 +39,11 @@ class AvroWalk {
         break;
       case 'boolean':
         this.skip(1);
-        if (this.bytes[this.at - 1]! > 1) throw this.misfit('a boolean is neither 0 nor 1');
+        if (this.bytes[this.at - 1]! > 1) throw this.violation('a boolean is neither 0 nor 1');
         break;
       case 'int': {
         const value = this.number();
-        if (value !== (value | 0)) throw this.misfit('an int has more than 32 bits');
+        if (value !== (value | 0)) throw this.violation('an int has more than 32 bits');
         break;
       }
       case 'long':
@@ -73,7 +73,7 @@ class AvroWalk {
   }
 
   private nested(schema: Extract<AvroSchema, { kind: 'record' | 'array' | 'map' | 'union' }>): void {
-    if (++this.level > maxLevels) throw this.misfit(`it has more than ${maxLevels} levels`);
+    if (++this.level > maxLevels) throw this.violation(`it has more than ${maxLevels} levels`);
     const { fields, level } = this;
     fields[level] = null;
     if (schema.kind === 'union') this.value(this.oneOf(schema.branches, 'branch'));
@@ -98,7 +98,7 @@ class AvroWalk {
         this.value(schema);
         if (this.at > before) continue;
         // The remaining items are empty too.
-        if (items > maxEmptyItems) throw this.misfit(`it has ${items} empty values`);
+        if (items > maxEmptyItems) throw this.violation(`it has ${items} empty values`);
         break;
       }
     }
@@ -114,13 +114,13 @@ class AvroWalk {
   private oneOf<Item>(items: readonly Item[], what: string): Item {
     const index = this.number();
     const item = items[index];
-    if (item === undefined) throw this.misfit(`the schema has no ${what} ${index}`);
+    if (item === undefined) throw this.violation(`the schema has no ${what} ${index}`);
     return item;
   }
 
   private skip(length: number): void {
-    if (length < 0) throw this.misfit('a length is negative');
-    if (length > this.bytes.length - this.at) throw this.misfit('unexpected end of data');
+    if (length < 0) throw this.violation('a length is negative');
+    if (length > this.bytes.length - this.at) throw this.violation('unexpected end of data');
     this.at += length;
   }
 
@@ -131,17 +131,17 @@ class AvroWalk {
     let scale = 1;
     for (let count = 0; count < 10; count++) {
       const byte = bytes[this.at++];
-      if (byte === undefined) throw this.misfit('unexpected end of data');
+      if (byte === undefined) throw this.violation('unexpected end of data');
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
       scale *= 0x80;
     }
-    throw this.misfit('a number is longer than 64 bits');
+    throw this.violation('a number is longer than 64 bits');
   }
 
   /** Builds an error that includes the field path. */
-  private misfit(reason: string): Misfit {
+  private violation(reason: string): SchemaViolation {
     const names = this.fields.slice(1, this.level + 1).flatMap((field) => field?.name ?? []);
-    return new Misfit(names.length === 0 ? reason : `${names.join('.')}: ${reason}`);
+    return new SchemaViolation(names.length === 0 ? reason : `${names.join('.')}: ${reason}`);
   }
 }

@@ -3,10 +3,10 @@ import { HttpError } from '../http/http-error.ts';
 import { readJsonText } from '../http/json-text.ts';
 import { valueCheck } from '../registry/json/value-misfits.ts';
 import type { Dependency } from '../registry/schema-format.ts';
-import type { FindMisfit } from './misfit.ts';
+import type { PayloadValidator } from './schema-violation.ts';
 
 /** Validates JSON values against a schema. Throws InvalidSchema. */
-export function jsonMisfits(schema: string, dependencies: readonly Dependency[]): FindMisfit {
+export function jsonValidator(schema: string, dependencies: readonly Dependency[]): PayloadValidator {
   const check = valueCheck(schema, dependencies);
   const text = new TextDecoder('utf-8', { fatal: true });
   return (content) => {

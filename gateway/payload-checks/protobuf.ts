@@ -1,6 +1,6 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt';
-import { checkText, type FindMisfit, Misfit, reasonOf } from './misfit.ts';
+import { checkText, type PayloadValidator, reasonOf, SchemaViolation } from './schema-violation.ts';
 
 /** The Protobuf wire types, stored in the low bits of each tag. */
 const wire = { varint: 0, eightBytes: 1, sized: 2, groupStart: 3, groupEnd: 4, fourBytes: 5 } as const;
@@ -37,14 +37,14 @@ interface FieldLayout {
  * Validates values against a Protobuf schema. Unknown fields are accepted, because newer schema versions may add them.
  * `messageAt` resolves message indexes, and throws for invalid ones.
  */
-export function protobufMisfits(messageAt: (path: readonly number[]) => DescMessage | undefined): FindMisfit {
+export function protobufValidator(messageAt: (path: readonly number[]) => DescMessage | undefined): PayloadValidator {
   const layouts = new Map<DescMessage, Layout>();
   return (content, indexes) =>
     reasonOf(() => {
       const place = new Walk(indexes ?? content);
       const path = indexes?.length === 0 ? [0] : place.path();
       const type = messageAt(path);
-      if (type === undefined) throw new Misfit(`the schema has no message ${path.join('.')}`);
+      if (type === undefined) throw new SchemaViolation(`the schema has no message ${path.join('.')}`);
       const walk = indexes === null ? place : new Walk(content);
       walk.message(layoutOf(type, layouts), content.length, 0);
     });
@@ -102,19 +102,19 @@ class Walk {
   /** Reads the message indexes, outermost first. A single zero means the first message. */
   path(): number[] {
     const count = this.index();
-    if (count > maxLevels) throw new Misfit(`it refers to a message nested ${count} levels deep`);
+    if (count > maxLevels) throw new SchemaViolation(`it refers to a message nested ${count} levels deep`);
     return count === 0 ? [0] : Array.from({ length: count }, () => this.index());
   }
 
   /** Walks a message that ends at `end`, or with the end of its group. */
   message({ fields, required }: Layout, end: number, level: number, group = 0): void {
-    if (level > maxLevels) throw new Misfit(`it has more than ${maxLevels} levels`);
+    if (level > maxLevels) throw new SchemaViolation(`it has more than ${maxLevels} levels`);
     const found = required.length === 0 ? null : new Set<string>();
     while (true) {
       if (this.at >= end && group === 0) break;
       const tag = this.varint(end);
       const [number, sort] = [Math.floor(tag / 8), tag % 8];
-      if (number === 0) throw new Misfit('it has a field with number 0');
+      if (number === 0) throw new SchemaViolation('it has a field with number 0');
       if (sort === wire.groupEnd && number === group) break;
       const field = fields.get(number);
       if (field === undefined) this.unknown(number, sort, end, level);
@@ -124,14 +124,14 @@ class Walk {
       }
     }
     const missing = found && required.find((name) => !found.has(name));
-    if (missing != null) throw new Misfit(`the required field ${missing} is missing`);
+    if (missing != null) throw new SchemaViolation(`the required field ${missing} is missing`);
   }
 
   private field(field: FieldLayout, number: number, sort: number, end: number, level: number): void {
     const { name, wire: expected, isRepeated, isText, message } = field;
     if (sort !== expected) {
       const isPacked = sort === wire.sized && isRepeated && message === null;
-      if (!isPacked) throw new Misfit(`field ${name} is encoded as another type`);
+      if (!isPacked) throw new SchemaViolation(`field ${name} is encoded as another type`);
       this.packed(name, expected, this.sized(end));
     } else if (expected === wire.groupStart) this.message(message!, end, level + 1, number);
     else if (expected === wire.sized) {
@@ -145,34 +145,34 @@ class Walk {
   /** Walks a packed repeated field. */
   private packed(name: string, sort: number, end: number): void {
     while (this.at < end) this.plain(sort, end);
-    if (this.at !== end) throw new Misfit(`field ${name} ends too early`);
+    if (this.at !== end) throw new SchemaViolation(`field ${name} ends too early`);
   }
 
   private unknown(number: number, sort: number, end: number, level: number): void {
     if (sort === wire.groupStart) this.message(nothingKnown, end, level + 1, number);
     else if (sort === wire.sized) this.at = this.sized(end);
     else if (sort === wire.varint || sort === wire.eightBytes || sort === wire.fourBytes) this.plain(sort, end);
-    else throw new Misfit(`field ${number} has no valid encoding`);
+    else throw new SchemaViolation(`field ${number} has no valid encoding`);
   }
 
   private plain(sort: number, end: number): void {
     if (sort === wire.varint) this.varint(end);
     else {
       this.at += sort === wire.eightBytes ? 8 : 4;
-      if (this.at > end) throw new Misfit('unexpected end of data');
+      if (this.at > end) throw new SchemaViolation('unexpected end of data');
     }
   }
 
   /** The end of a length-delimited field. */
   private sized(end: number): number {
     const size = this.varint(end);
-    if (size > end - this.at) throw new Misfit('unexpected end of data');
+    if (size > end - this.at) throw new SchemaViolation('unexpected end of data');
     return this.at + size;
   }
 
   private index(): number {
     const zigzag = this.varint(this.bytes.length);
-    if (zigzag % 2 !== 0) throw new Misfit('its message index is negative');
+    if (zigzag % 2 !== 0) throw new SchemaViolation('its message index is negative');
     return zigzag / 2;
   }
 
@@ -181,13 +181,13 @@ class Walk {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {
-      if (this.at >= end) throw new Misfit('unexpected end of data');
+      if (this.at >= end) throw new SchemaViolation('unexpected end of data');
       const byte = this.bytes[this.at++]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
       scale *= 0x80;
     }
-    throw new Misfit('a number is longer than 64 bits');
+    throw new SchemaViolation('a number is longer than 64 bits');
   }
 }
 

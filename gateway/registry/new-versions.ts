@@ -143,7 +143,7 @@ export class NewVersions {
     const config = this.settings.configFor(subject);
     const content = isImport ? whole : withInheritance(whole, active.at(-1), config);
     const isEnoughAsSent = whole === sent && (isImport || !addsToSchemas(config));
-    const sought = soughtAs(content, sent);
+    const sought = contentForLookup(content, sent);
     return this.known.among(active, subject, isEnoughAsSent ? [sent, sought] : [sought], isNormalized);
   }
 
@@ -195,7 +195,7 @@ export class NewVersions {
 }
 
 /** A version number inherited from the latest version must not prevent a match with an older one. */
-export function soughtAs(content: SchemaContent, sent: SchemaContent): SchemaContent {
+export function contentForLookup(content: SchemaContent, sent: SchemaContent): SchemaContent {
   return notedVersion(sent) === undefined ? withoutNotedVersion(content) : content;
 }
 

@@ -3,7 +3,7 @@ import { Deletions } from './deletions.ts';
 import { refused } from './errors.ts';
 import { withInheritance } from './inheritance.ts';
 import { KnownSchemas } from './known-schemas.ts';
-import { NewVersions, type Registration, soughtAs } from './new-versions.ts';
+import { contentForLookup, NewVersions, type Registration } from './new-versions.ts';
 import { isCompiled } from './protobuf/read-schema.ts';
 import type { ParsedSchema } from './schema-format.ts';
 import { type LongWork, Schemas } from './schemas.ts';
@@ -92,7 +92,7 @@ export class Registry {
     if (versions.length === 0) return undefined;
     const config = this.settings.configFor(subject);
     const newest = all.findLast((each) => !each.deleted);
-    const registered = soughtAs(withInheritance(content, newest, config), content);
+    const registered = contentForLookup(withInheritance(content, newest, config), content);
     const isNormalized = normalize || config.normalize === true;
     const found = this.known.among(versions, subject, [content, registered], isNormalized);
     if (found !== undefined || content.schemaType !== 'PROTOBUF' || !isCompiled(content.schema)) return found;

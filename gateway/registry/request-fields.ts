@@ -50,7 +50,7 @@ export function registrationOf(
 }
 
 /** Parses a lookup or compatibility request. Throws HttpError for invalid fields. */
-export function soughtSchema(fields: SchemaFields): SchemaContent {
+export function parseLookupSchema(fields: SchemaFields): SchemaContent {
   if (tagEditsOf(fields.schemaTagsToAdd, fields.schemaTagsToRemove) !== undefined)
     throw refused.notPermitted('Tags can be edited only when a schema is registered');
   return withText(contentOf(fields), undefined);

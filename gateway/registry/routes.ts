@@ -3,7 +3,7 @@ import { associationRoutes } from './association-routes.ts';
 import { contextRoutes, inEachContext } from './context-routes.ts';
 import { refused } from './errors.ts';
 import type { Registry } from './registry.ts';
-import { registrationOf, type SchemaFields, schemaShape, soughtSchema } from './request-fields.ts';
+import { parseLookupSchema, registrationOf, type SchemaFields, schemaShape } from './request-fields.ts';
 import {
   deletedFlags,
   deletedOf,
@@ -52,7 +52,7 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
       summary: 'Looks up whether a subject has a schema',
       query: { normalize: 'boolean', deleted: 'boolean', ...formats },
       handle: async (call) => {
-        const content = soughtSchema(await call.body());
+        const content = parseLookupSchema(await call.body());
         const known = await registry();
         const found = await known.find(subjectOf(call, known), content, call.flag('normalize'), deletedOf(call));
         return described(known, found, call);

@@ -49,7 +49,7 @@ const writeTimeoutMs = 30_000;
 const coordinatorMs = 10_000;
 /** Later versions use topic ids instead of names. */
 const lastProduceWithNames = 12;
-const isOusted: ReadonlySet<number> = new Set([
+const fencedErrors: ReadonlySet<number> = new Set([
   errorCode.INVALID_PRODUCER_EPOCH,
   errorCode.PRODUCER_FENCED,
   errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -107,7 +107,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const { name } = this.#options.topic;
     const topic = await client.admin.findTopic(name);
     const topicId = topic?.id ?? null;
-    if (topicId !== this.#topicId || (await this.#failback.isReplaced(client))) this.#startOver();
+    if (topicId !== this.#topicId || (await this.#failback.isReplaced(client))) this.#resetState();
     this.#topicId = topicId;
     if (topic === null) return;
     if (this.#applied === 0) await this.#failback.begin(client, topic);
@@ -134,7 +134,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 
   /** Resets the state after the topic was recreated, or a failback replaced its newest records. */
-  #startOver(): void {
+  #resetState(): void {
     this.#options.state.clear();
     this.#legacyKeys.clear();
     this.#applied = 0;
@@ -168,7 +168,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
         if (records.length > 0) await this.#append(client, writer, records);
         return response;
       } catch (error) {
-        if (!(error instanceof KafkaError && isOusted.has(error.code))) throw error;
+        if (!(error instanceof KafkaError && fencedErrors.has(error.code))) throw error;
         refuseLate(endMs);
       }
     }
@@ -275,7 +275,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
       const records = await reader.read();
       const position = reader.positions[0]?.offset ?? this.#applied;
       // The offset moves backward only if the topic was recreated.
-      if ((records[0]?.offset ?? position) < this.#applied) this.#startOver();
+      if ((records[0]?.offset ?? position) < this.#applied) this.#resetState();
       else if (records.length > 0 && (await this.#failback.isReplaced(client))) {
         throw new NoResponse('disconnected', 'the schemas must be read again after a failback');
       }

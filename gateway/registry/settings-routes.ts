@@ -2,7 +2,7 @@ import { type Call, type Route, withBody } from '../http/route.ts';
 import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
 import { isInvalid, refused } from './errors.ts';
 import type { Registry } from './registry.ts';
-import { type SchemaFields, schemaShape, soughtSchema } from './request-fields.ts';
+import { parseLookupSchema, type SchemaFields, schemaShape } from './request-fields.ts';
 import { subjectOf, versionOf } from './responses.ts';
 import { configOf, configShape } from './settings-fields.ts';
 import { isSubjectName, normalSubject } from './subjects.ts';
@@ -111,7 +111,7 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
       wanted === 'latest' ? active.slice(-1) : active.filter(({ version }) => isForAll || version === wanted);
     if (typeof wanted === 'number' && compared.length === 0) throw refused.versionNotFound(wanted);
     try {
-      const messages = await known.incompatibilities(subject, soughtSchema(body), compared);
+      const messages = await known.incompatibilities(subject, parseLookupSchema(body), compared);
       return { is_compatible: messages.length === 0, ...(call.flag('verbose') && { messages }) };
     } catch (error) {
       // In verbose mode, an invalid schema is reported as a message instead of an error.

@@ -7,7 +7,7 @@ import { HttpError } from '../http/http-error.ts';
 /** How long a caller's permissions are cached. */
 const freshMs = 10_000;
 /** The broker has no authorizer, and returned no permissions. */
-const unsaid = -(2 ** 31);
+const operationsOmitted = -(2 ** 31);
 
 interface Permissions {
   readonly atMs: number;
@@ -29,7 +29,7 @@ export class TopicAccess {
   /** Returns whether the caller can see the topic. Throws HttpError if it lacks the permission. */
   async need(operation: 'Read' | 'Write', caller: Client): Promise<boolean> {
     const allows = ({ operations }: Permissions): boolean =>
-      operations === unsaid || ((operations ?? 0) & (1 << aclOperation[operation])) !== 0;
+      operations === operationsOmitted || ((operations ?? 0) & (1 << aclOperation[operation])) !== 0;
     let permissions = this.#known.get(caller);
     // Denials are always rechecked, because the permission may just have been granted.
     if (permissions === undefined || !allows(permissions) || performance.now() - permissions.atMs > freshMs) {

@@ -28,7 +28,7 @@ export async function chosenSchema(payloads: Payloads, choice: SchemaChoice): Pr
   try {
     return await payloads.choose(choice);
   } catch (error) {
-    if (!(error instanceof HttpError) || !isOfCaller(error)) throw error;
+    if (!(error instanceof HttpError) || !isInvalidRequest(error)) throw error;
     throw new HttpError(error.code === registryInvalidSchema ? codes.invalidSchema : codes.noSchema, error.message);
   }
 }
@@ -59,7 +59,7 @@ export async function encoded(
 }
 
 /** Whether the request itself was invalid, as opposed to unauthorized or failed by the server. */
-function isOfCaller({ status }: HttpError): boolean {
+function isInvalidRequest({ status }: HttpError): boolean {
   return status !== 401 && status !== 403 && status < 500;
 }
 

@@ -102,7 +102,7 @@ class Parser {
     const left = this.#value();
     const sign = this.#tokens[this.#at];
     const compare = sign?.kind === 'sign' ? comparisons[sign.value] : undefined;
-    if (compare === undefined) return (record) => isThere(left(record));
+    if (compare === undefined) return (record) => isTruthy(left(record));
     this.#at++;
     const right = this.#value();
     return (record) => compare(left(record), right(record));
@@ -161,7 +161,7 @@ function headerIn(record: object, name: string): unknown {
   return found?.value ? Buffer.from(found.value, 'base64').toString() : found?.value;
 }
 
-function isThere(value: unknown): boolean {
+function isTruthy(value: unknown): boolean {
   return value !== undefined && value !== null && value !== false;
 }
 
@@ -175,7 +175,7 @@ function isSame(a: unknown, b: unknown): boolean {
 type Ordered = number | bigint | string;
 
 function inOrder(a: unknown, b: unknown, isSo: (a: Ordered, b: Ordered) => boolean): boolean {
-  if (!isThere(a) || !isThere(b)) return false;
+  if (!isTruthy(a) || !isTruthy(b)) return false;
   const [left, right] = [numberOf(a), numberOf(b)];
   return Number.isNaN(left) || Number.isNaN(right) ? isSo(textOf(a), textOf(b)) : isSo(left, right);
 }

@@ -121,7 +121,7 @@ export class MirrorFetchers implements FetcherOwner {
     const wasFetched = this.leaveFetcher(partition);
     if (partition.isReleased) return;
     if (wasFetched) this.save(partition);
-    const outcome = this.onceLasting(partition, found);
+    const outcome = this.failIfPersistent(partition, found);
     if (outcome.kind === 'failed') this.fail(partition, outcome);
     else {
       const error = outcome.kind === 'retry' ? outcome.error : null;
@@ -169,7 +169,7 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   /** A topic that the source does not list is retried at first, and fails only if that lasts. */
-  private onceLasting(partition: MirroredPartition, outcome: AlignmentOutcome): AlignmentOutcome {
+  private failIfPersistent(partition: MirroredPartition, outcome: AlignmentOutcome): AlignmentOutcome {
     const { definition, environment } = this.options;
     const isAbsent = outcome.kind === 'failed' && outcome.reason === 'deleted';
     const nowMs = environment.clock.monotonicMs();

@@ -1,5 +1,5 @@
 /** Divides a plan into batches of concurrent moves, and estimates their duration. */
-import { copiedBytes, gainers, type PlannedReassignment, sumOf } from './model.ts';
+import { addingBrokers, copiedBytes, type PlannedReassignment, sumOf } from './model.ts';
 
 /** An interrupted batch is cancelled, so this roughly bounds the lost work, unless one partition takes longer. */
 const batchSeconds = 60;
@@ -20,7 +20,7 @@ class Flows {
 
   /** Returns false without adding the move if an already busy broker would exceed `limit`. */
   add(move: PlannedReassignment, limit: number, size: (move: PlannedReassignment) => number): boolean {
-    const gaining = gainers(move);
+    const gaining = addingBrokers(move);
     const parts = gaining.map((id): [string, number] => [`to ${id}`, size(move)]);
     parts.push([`from ${move.of.leader}`, gaining.length * size(move)]);
     if (parts.some(([key, more]) => (this.bytes.get(key) ?? -Infinity) + more > limit)) return false;
@@ -66,8 +66,8 @@ function busiest(moves: readonly PlannedReassignment[], size: (move: PlannedReas
  */
 export function liveBytesPerSecond(moves: readonly PlannedReassignment[]): number {
   return busiest(moves, (move) => {
-    const followers = move.of.replicas.length - 1 + gainers(move).length;
-    return (move.of.inBytesPerSecond * followers) / Math.max(1, gainers(move).length);
+    const followers = move.of.replicas.length - 1 + addingBrokers(move).length;
+    return (move.of.inBytesPerSecond * followers) / Math.max(1, addingBrokers(move).length);
   });
 }
 

@@ -3,7 +3,7 @@ import { errorName } from '#engine/protocol/errors.ts';
 import { partitionName } from '../../client/ask-leaders.ts';
 import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from '../command-error.ts';
-import { shortcomings } from './explain.ts';
+import { unmetGoals } from './explain.ts';
 import { type BalancePlan, measures, sumOf, type TrafficRates, type WeighedCluster } from './model.ts';
 import { planSummary, type RunSettings } from './once.ts';
 import { planBalance } from './planner.ts';
@@ -33,16 +33,16 @@ export async function balanceContinuously(
   };
   const look = async (): Promise<void> => {
     // Ongoing reassignments may belong to a `node drain`. Those of a killed run complete by themselves.
-    if ((await cluster.glance([])).moving.size > 0) return sayOnce('Waiting for ongoing reassignments.');
+    if ((await cluster.readProgress([])).moving.size > 0) return sayOnce('Waiting for ongoing reassignments.');
     await cluster.withLease(() => executor.finishEarlierRun(0));
     const plan = planBalance(traffic.add(await cluster.weigh(settings.sampleMs)), settings);
     if (signal.aborted) return;
-    const isUneven = plan.moves.length > 0 && (last === null || hasNews(plan, last, settings.tolerance));
+    const isUneven = plan.moves.length > 0 && (last === null || hasClusterChanged(plan, last, settings.tolerance));
     wasUneven = isUneven && !wasUneven;
-    if (!isUneven) return sayOnce(...shortcomings({ ...plan, left: [] }), 'Nothing to move.');
+    if (!isUneven) return sayOnce(...unmetGoals({ ...plan, left: [] }), 'Nothing to move.');
     if (wasUneven)
       return sayOnce('The cluster is unbalanced. Partitions will be reassigned if it still is at the next check.');
-    sayOnce(...shortcomings(plan), planSummary(plan, settings.bytesPerSecond));
+    sayOnce(...unmetGoals(plan), planSummary(plan, settings.bytesPerSecond));
     last = null;
     await cluster.withLease(async () => {
       // Another command may have begun moves during the measurement.
@@ -74,7 +74,7 @@ function isRecoverable(error: unknown): error is Error {
  * Whether the cluster has changed since the last plan. If a few huge partitions make balance impossible, each sample
  * would otherwise suggest a different but equivalent layout.
  */
-function hasNews({ moves, brokers }: BalancePlan, last: BalancePlan, tolerance: number): boolean {
+function hasClusterChanged({ moves, brokers }: BalancePlan, last: BalancePlan, tolerance: number): boolean {
   const isForLoad = ({ kind }: { readonly kind: string }): boolean => kind === 'imbalance' || kind === 'exchange';
   if (moves.some(({ causes }) => !causes.every(isForLoad))) return true;
   const left = new Map(last.brokers.map((each) => [each.id, each]));

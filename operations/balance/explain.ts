@@ -3,9 +3,9 @@ import { partitionName } from '../../client/ask-leaders.ts';
 import { countText } from '../count-text.ts';
 import { sizeText } from '../size-text.ts';
 import {
+  addingBrokers,
   type BalancePlan,
   copiedBytes,
-  gainers,
   type Imbalance,
   type LoadMeasure,
   type PlannedReassignment,
@@ -84,7 +84,7 @@ export function shrinkWarnings(moves: readonly PlannedReassignment[]): string[] 
 
 export function moveSentence(move: PlannedReassignment): string {
   const { of, to, causes } = move;
-  const gaining = gainers(move);
+  const gaining = addingBrokers(move);
   const losing = of.replicas.filter((id) => !to.includes(id));
   const deeds: string[] = [];
   if (gaining.length > 0) {
@@ -98,7 +98,7 @@ export function moveSentence(move: PlannedReassignment): string {
 }
 
 export function summaryText(moves: readonly PlannedReassignment[]): string {
-  const copying = moves.filter((move) => gainers(move).length > 0).length;
+  const copying = moves.filter((move) => addingBrokers(move).length > 0).length;
   const leads = countText(moves.filter(changesLeader).length, 'change');
   return `${countText(copying, 'move')} with ${sizeText(sumOf(moves, copiedBytes))} to copy, and ${leads} of leader`;
 }
@@ -117,7 +117,7 @@ export function stuckSentences(stuck: readonly StuckReplica[]): string[] {
 }
 
 /** What a plan does not achieve. */
-export function shortcomings({ stuck, left, down, cordoned }: BalancePlan): string[] {
+export function unmetGoals({ stuck, left, down, cordoned }: BalancePlan): string[] {
   return [
     ...down.map((id) => `Broker ${id} is down. Nothing is balanced until it is back, or drained.`),
     ...cordoned.map(
@@ -135,5 +135,5 @@ export function planJson(plan: BalancePlan) {
     const { topic, partition, replicas: from } = move.of;
     return { topic, partition, replicas: move.to, from, bytes: copiedBytes(move), why: moveSentence(move) };
   });
-  return { version: 1, partitions, brokers: plan.brokers, warnings: shortcomings(plan) };
+  return { version: 1, partitions, brokers: plan.brokers, warnings: unmetGoals(plan) };
 }

@@ -18,9 +18,9 @@ const exchangePartners = 6;
 const minDifference = 0.2;
 
 /** A change of leader copies nothing, so it is tried first. */
-type Means = 'lead' | 'copy';
+type MoveKind = 'lead' | 'copy';
 
-export function evenOut(members: readonly BrokerLoadModel[]): void {
+export function optimizeGoals(members: readonly BrokerLoadModel[]): void {
   for (let round = 0; round < maxRounds; round++) {
     let steps = 0;
     for (const measure of measures.keys()) {
@@ -82,7 +82,7 @@ class GoalOptimizer {
   }
 
   /** Moves partitions between the broker and the one at the opposite extreme, until it is near its share. */
-  private reassignSingly(brokerLoad: BrokerLoadModel, side: number, means: Means, cause: Imbalance): void {
+  private reassignSingly(brokerLoad: BrokerLoadModel, side: number, means: MoveKind, cause: Imbalance): void {
     const { measure } = this;
     const searches = new Map<BrokerLoadModel, Search>();
     const partners = new Set(this.members);
@@ -103,7 +103,7 @@ class GoalOptimizer {
     }
   }
 
-  private next(search: Search, means: Means): PartitionLoad | null {
+  private next(search: Search, means: MoveKind): PartitionLoad | null {
     const { from, to, partitionLoads } = search;
     for (let misses = 0; search.at < partitionLoads.length; ) {
       const partitionLoad = partitionLoads[search.at++];
@@ -118,7 +118,7 @@ class GoalOptimizer {
   }
 
   /** Swaps a heavy partition with a light one, for when any single move would unbalance another measure. */
-  private exchangeOnce(brokerLoad: BrokerLoadModel, side: number, means: Means, cause: Imbalance): boolean {
+  private exchangeOnce(brokerLoad: BrokerLoadModel, side: number, means: MoveKind, cause: Imbalance): boolean {
     const { measure } = this;
     if (brokerLoad.side(measure) !== side) return false;
     const partners = this.members
@@ -140,7 +140,7 @@ class GoalOptimizer {
   private cheapestPair(
     from: BrokerLoadModel,
     to: BrokerLoadModel,
-    means: Means,
+    means: MoveKind,
   ): readonly [PartitionLoad, PartitionLoad] | null {
     const { passed, measure } = this;
     const lights = sample(this.bestFirst(to, 'lead'), (partitionLoad) => fits(partitionLoad, to, from, 'lead'));
@@ -162,7 +162,7 @@ class GoalOptimizer {
   }
 
   /** A broker's partitions as of the first call, sorted by the load removed per byte copied. */
-  private bestFirst(brokerLoad: BrokerLoadModel, means: Means): PartitionLoad[] {
+  private bestFirst(brokerLoad: BrokerLoadModel, means: MoveKind): PartitionLoad[] {
     const known = this.sorted[means].get(brokerLoad);
     if (known !== undefined) return known;
     const { measure } = this;
@@ -181,7 +181,7 @@ class GoalOptimizer {
   }
 }
 
-function fits(partitionLoad: PartitionLoad, from: BrokerLoadModel, to: BrokerLoadModel, means: Means): boolean {
+function fits(partitionLoad: PartitionLoad, from: BrokerLoadModel, to: BrokerLoadModel, means: MoveKind): boolean {
   return partitionLoad.brokerLoads.includes(to) === (means === 'lead') && partitionLoad.mayReassign(from, to);
 }
 

@@ -11,7 +11,7 @@ import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { pause } from '../pause.ts';
 import { MarkedThrottle } from './marked-throttle.ts';
-import { type BalancedBroker, gainers, type PlannedReassignment, sumOf, type WeighedCluster } from './model.ts';
+import { addingBrokers, type BalancedBroker, type PlannedReassignment, sumOf, type WeighedCluster } from './model.ts';
 import type { ClusterProgress, ReassignableCluster } from './reassignable-cluster.ts';
 import {
   askTimeoutMs,
@@ -123,7 +123,7 @@ export class LiveCluster implements ReassignableCluster {
     return new Map(await Promise.all(brokers.map(async (id) => [id, await readDisks(this.client, id, null)] as const)));
   }
 
-  async glance(moves: readonly PlannedReassignment[]): Promise<ClusterProgress> {
+  async readProgress(moves: readonly PlannedReassignment[]): Promise<ClusterProgress> {
     // In this order, a move that just finished is not mistaken for a cancelled one.
     const moving = await listReassignments(this.client);
     const survey = await this.survey();
@@ -154,7 +154,9 @@ export class LiveCluster implements ReassignableCluster {
     const leaderOf = ({ of }: PlannedReassignment): number => survey.partitions.get(partitionName(of))?.leader ?? -1;
     const sizes = new Map<number, ReadonlyMap<string, number>>();
     const read = async (node: number): Promise<void> => {
-      const own = moves.filter((move) => leaderOf(move) === node || gainers(move).includes(node)).map(({ of }) => of);
+      const own = moves
+        .filter((move) => leaderOf(move) === node || addingBrokers(move).includes(node))
+        .map(({ of }) => of);
       try {
         if (own.length > 0) sizes.set(node, (await readDisks(this.client, node, own)).sizeBytes);
       } catch (error) {
@@ -167,7 +169,7 @@ export class LiveCluster implements ReassignableCluster {
       moves.map((move) => {
         const name = partitionName(move.of);
         const whole = sizes.get(leaderOf(move))?.get(name) ?? move.of.sizeBytes;
-        return [name, sumOf(gainers(move), (id) => Math.max(0, whole - (sizes.get(id)?.get(name) ?? 0)))];
+        return [name, sumOf(addingBrokers(move), (id) => Math.max(0, whole - (sizes.get(id)?.get(name) ?? 0)))];
       }),
     );
   }
@@ -205,7 +207,7 @@ export class LiveCluster implements ReassignableCluster {
 
   /** The brokers on which an operator's throttle rate overrides the run's. */
   async ownThrottles(): Promise<number[]> {
-    return this.marked.overruledOn(await this.client.admin.nodes());
+    return this.marked.overriddenOn(await this.client.admin.nodes());
   }
 }
 

@@ -83,7 +83,7 @@ interface Band {
   readonly high: number;
 }
 
-interface Aim extends Band {
+interface LoadTarget extends Band {
   readonly share: number;
   /** Normalizes deviations, so that different measures can be summed. */
   readonly unit: number;
@@ -98,7 +98,7 @@ export class BrokerLoadModel {
   /** By measure. */
   readonly load = new Float64Array(measures.length);
   /** By measure; empty for a broker that takes no part in the balance. */
-  readonly aims: Aim[] = [];
+  readonly aims: LoadTarget[] = [];
   startLoad: readonly number[] = [];
   roomBytes: number;
 
@@ -160,7 +160,7 @@ export function isWorthReassigning(load: Float64Array, from: BrokerLoadModel, to
     if (change > 0) harm += change;
     else gain -= change;
   };
-  const weigh = ({ low, high, unit }: Aim, before: number, more: number): void => {
+  const weigh = ({ low, high, unit }: LoadTarget, before: number, more: number): void => {
     compare(before - high, before + more - high, unit);
     compare(low - before, low - before - more, unit);
   };

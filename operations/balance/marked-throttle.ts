@@ -10,7 +10,7 @@ import type { Client } from '../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { throwIfError } from '../../client/errors.ts';
 import { throttledLists as lists, throttledRates as rateKeys } from '../throttle-configs.ts';
-import { gainers, type PlannedReassignment } from './model.ts';
+import { addingBrokers, type PlannedReassignment } from './model.ts';
 import { readTopicSettings } from './survey.ts';
 
 /** The last digits of a run's rate. */
@@ -81,7 +81,7 @@ export class MarkedThrottle {
         );
         return change(key, markedList(values.get(key) ?? '', entries));
       };
-      const configs = [listed(lists.from, ({ of }) => of.replicas), listed(lists.to, gainers)];
+      const configs = [listed(lists.from, ({ of }) => of.replicas), listed(lists.to, addingBrokers)];
       return { resourceType: resourceType.topic, resourceName: topic, configs };
     });
     const configs = await this.rateChanges(moves.length === 0 ? '' : markedRate(bytesPerSecond));
@@ -108,7 +108,7 @@ export class MarkedThrottle {
   }
 
   /** The brokers on which an operator's throttle rate overrides the run's. */
-  async overruledOn(brokers: readonly number[]): Promise<number[]> {
+  async overriddenOn(brokers: readonly number[]): Promise<number[]> {
     const dynamic: readonly number[] = [configSource.broker, configSource.allBrokers];
     const isOverruled = async (id: number): Promise<boolean> => {
       const [configs] = await describeConfigs(this.client, [{ type: resourceType.broker, name: String(id) }]);

@@ -106,12 +106,12 @@ export interface BalancePlan {
 }
 
 /** The brokers that get a copy of the partition. */
-export function gainers({ of, to }: PlannedReassignment): number[] {
+export function addingBrokers({ of, to }: PlannedReassignment): number[] {
   return to.filter((id) => !of.replicas.includes(id));
 }
 
 export function copiedBytes(move: PlannedReassignment): number {
-  return gainers(move).length * move.of.sizeBytes;
+  return addingBrokers(move).length * move.of.sizeBytes;
 }
 
 export function isSameOrder(a: readonly number[], b: readonly number[]): boolean {

@@ -2,7 +2,7 @@
 import { CommandError } from '../command-error.ts';
 import { sizeText } from '../size-text.ts';
 import { batchesOf, minMs } from './batches.ts';
-import { shortcomings, stuckSentences, summaryText, timeText } from './explain.ts';
+import { stuckSentences, summaryText, timeText, unmetGoals } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';
 import { planBalance } from './planner.ts';
 import type { ReassignableCluster } from './reassignable-cluster.ts';
@@ -38,7 +38,7 @@ export async function balanceOnce(cluster: ReassignableCluster, settings: RunSet
   for (let pass = 0; pass < maxPasses; pass++) {
     if (plan.stuck.length > 0) throw new CommandError(stuckSentences(plan.stuck).join('\n'));
     if (pass > 0 && plan.moves.length === 0) return;
-    for (const line of [...shortcomings(plan), planSummary(plan, settings.bytesPerSecond)]) say(line);
+    for (const line of [...unmetGoals(plan), planSummary(plan, settings.bytesPerSecond)]) say(line);
     await executor.execute(plan.moves);
     if (leaving.length === 0) return;
     plan = planBalance(await cluster.weigh(0), { ...settings, evensOut: false });

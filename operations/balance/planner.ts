@@ -1,5 +1,5 @@
 /** Plans reassignments from a cluster's loads. The plan is deterministic and independent of the input order. */
-import { evenOut, imbalanceOf } from './goal-optimizer.ts';
+import { imbalanceOf, optimizeGoals } from './goal-optimizer.ts';
 import { BrokerLoadModel, firstOfLeader, PartitionLoad } from './load-model.ts';
 import {
   type BalanceGoals,
@@ -27,7 +27,7 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
   const evensOut = goals.evensOut && down.length === 0;
   if (evensOut) {
     for (const partitionLoad of partitionLoads) if (partitionLoad.isWell) spreadOverRacks(partitionLoad, members);
-    evenOut(members);
+    optimizeGoals(members);
   }
   const moves = partitionLoads.flatMap((partitionLoad) => moveOf(partitionLoad, evensOut) ?? []);
   const bytes = new Map(moves.map((move) => [move, copiedBytes(move)]));
@@ -84,7 +84,7 @@ function empty(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): S
   const stuck: StuckReplica[] = [];
   for (const partitionLoad of [...leaving.partitionLoads].sort((a, b) => b.of.sizeBytes - a.of.sizeBytes)) {
     const { topic, partition, leader } = partitionLoad.of;
-    const to = leader < 0 ? null : bestPlace(partitionLoad, leaving, members);
+    const to = leader < 0 ? null : bestDestination(partitionLoad, leaving, members);
     if (to !== null) partitionLoad.reassign(leaving, to, { kind: 'leaving', broker });
     else if (leader < 0) stuck.push({ topic, partition, broker, reason: 'offline' });
     else {
@@ -101,13 +101,13 @@ function spreadOverRacks(partitionLoad: PartitionLoad, members: readonly BrokerL
   for (const from of partitionLoad.brokerLoads.toReversed()) {
     const others = partitionLoad.inRackOf(from, from);
     if (others === 0 || !from.takesPart) continue;
-    const to = bestPlace(partitionLoad, from, members, others - 1);
+    const to = bestDestination(partitionLoad, from, members, others - 1);
     if (to !== null) partitionLoad.reassign(from, to, { kind: 'rack', rack: from.broker.rack });
   }
 }
 
 /** In the rack with the fewest replicas of the partition, the broker that is furthest below its shares. */
-function bestPlace(
+function bestDestination(
   partitionLoad: PartitionLoad,
   from: BrokerLoadModel,
   members: readonly BrokerLoadModel[],

@@ -21,7 +21,7 @@ export interface ReassignableCluster {
   sleep(ms: number): Promise<void>;
   /** Measures the traffic over that time; 0 leaves the traffic out. */
   weigh(sampleMs: number): Promise<WeighedCluster>;
-  glance(moves: readonly PlannedReassignment[]): Promise<ClusterProgress>;
+  readProgress(moves: readonly PlannedReassignment[]): Promise<ClusterProgress>;
   /** Holds the cluster's lease during the work. `reassign` and `throttle` need it, and throw LeaseLost. */
   withLease(work: () => Promise<void>): Promise<void>;
   /** Null cancels a move. */

@@ -8,7 +8,7 @@ import { batchesOf, batchOf, liveBytesPerSecond, type ReassignmentBatch } from '
 import { RunEstimate } from './estimate.ts';
 import { moveSentence, namesText, timeText } from './explain.ts';
 import { healthProblemIn } from './health-check.ts';
-import { gainers, isSameOrder, type PlannedReassignment, sumOf } from './model.ts';
+import { addingBrokers, isSameOrder, type PlannedReassignment, sumOf } from './model.ts';
 import type { ClusterProgress, ReassignableCluster } from './reassignable-cluster.ts';
 
 const firstPauseMs = 100;
@@ -56,7 +56,7 @@ export class ReassignmentExecutor {
   async finishEarlierRun(sampleMs: number): Promise<void> {
     const { cluster } = this;
     const ours = await cluster.throttled();
-    const { moving } = await cluster.glance([]);
+    const { moving } = await cluster.readProgress([]);
     const foreign = [...moving.keys()].filter((name) => !ours.has(name));
     if (foreign.length > 0) {
       throw new CommandError(
@@ -74,7 +74,7 @@ export class ReassignmentExecutor {
    */
   async cancel(name: string): Promise<void> {
     const { cluster, settings } = this;
-    const now = await cluster.glance([]);
+    const now = await cluster.readProgress([]);
     const move = (await this.ongoingMoves(now.moving, 0)).find(({ of }) => partitionName(of) === name);
     if (move === undefined) throw new CommandError(`${name} is not being reassigned.`);
     if (!mayCancel(move, now)) {
@@ -108,31 +108,31 @@ export class ReassignmentExecutor {
 
   private async run(batches: readonly ReassignmentBatch[]): Promise<void> {
     const { cluster } = this;
-    const start = await cluster.glance([]);
+    const start = await cluster.readProgress([]);
     const estimate = new RunEstimate(batches);
     let begun: readonly PlannedReassignment[] = [];
     this.troubleSinceMs = null;
     this.saidMs = cluster.nowMs();
     try {
       for (const batch of batches) {
-        const now = await this.whenWell(start);
+        const now = await this.waitUntilHealthy(start);
         const startMs = cluster.nowMs();
         begun = batch.moves.filter((move) => this.isStillPossible(move, now));
         await this.begin(begun, now);
         await this.follow(begun, start, estimate);
         estimate.finishedBatch(cluster.nowMs() - startMs, this.bytesPerSecond);
-        this.sayProgress(estimate);
+        this.reportProgress(estimate);
       }
     } catch (error) {
-      if (!(error instanceof LeaseLost)) await this.giveUp(begun, error as Error);
+      if (!(error instanceof LeaseLost)) await this.cancelRun(begun, error as Error);
       throw error;
     }
     await cluster.throttle([], 0);
   }
 
-  private async whenWell(start: ClusterProgress): Promise<ClusterProgress> {
+  private async waitUntilHealthy(start: ClusterProgress): Promise<ClusterProgress> {
     for (; ; await this.cluster.sleep(longestPauseMs)) {
-      const now = await this.cluster.glance([]);
+      const now = await this.cluster.readProgress([]);
       const trouble = healthProblemIn(now, start, this.settings.slowestResponseMs);
       await this.react(trouble, []);
       if (trouble === null) return now;
@@ -158,7 +158,7 @@ export class ReassignmentExecutor {
   }
 
   private throttle(moves: readonly PlannedReassignment[]): Promise<void> {
-    const copying = moves.filter((move) => gainers(move).length > 0);
+    const copying = moves.filter((move) => addingBrokers(move).length > 0);
     return this.cluster.throttle(copying, this.bytesPerSecond + liveBytesPerSecond(copying));
   }
 
@@ -172,7 +172,7 @@ export class ReassignmentExecutor {
     let best = { work: Infinity, atMs: 0 };
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(longestPauseMs, pauseMs * 1.5)) {
       const askedMs = cluster.nowMs();
-      const now = await cluster.glance(moves);
+      const now = await cluster.readProgress(moves);
       const nowMs = cluster.nowMs();
       const stages = Object.groupBy(moves, (move) => stageOf(move, now));
       const { copying = [], electable = [], astray = [] } = stages;
@@ -187,12 +187,12 @@ export class ReassignmentExecutor {
       }
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
       await this.react(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
-      if (nowMs - this.saidMs >= progressEveryMs) this.sayProgress(estimate);
+      if (nowMs - this.saidMs >= progressEveryMs) this.reportProgress(estimate);
       await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pausePerLook * (nowMs - askedMs))));
     }
   }
 
-  private sayProgress(estimate: RunEstimate): void {
+  private reportProgress(estimate: RunEstimate): void {
     this.settings.say(estimate.text(this.bytesPerSecond));
     this.saidMs = this.cluster.nowMs();
   }
@@ -216,10 +216,10 @@ export class ReassignmentExecutor {
   }
 
   /** Cancels what is under way, and removes the throttle. */
-  private async giveUp(moves: readonly PlannedReassignment[], cause: Error): Promise<void> {
+  private async cancelRun(moves: readonly PlannedReassignment[], cause: Error): Promise<void> {
     const { cluster, settings } = this;
     try {
-      const now = await cluster.glance([]);
+      const now = await cluster.readProgress([]);
       const ongoing = moves.filter((move) => stageOf(move, now) === 'copying');
       const needless = ongoing.filter((move) => mayCancel(move, now));
       const refused = await cluster.reassign(needless.map(({ of }) => ({ ...of, replicas: null })));

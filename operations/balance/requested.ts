@@ -3,7 +3,7 @@ import { partitionName } from '../../client/ask-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { CommandError } from '../command-error.ts';
 import { sizeText } from '../size-text.ts';
-import { gainers, isSameOrder, type PlannedReassignment, type WeighedCluster } from './model.ts';
+import { addingBrokers, isSameOrder, type PlannedReassignment, type WeighedCluster } from './model.ts';
 import type { RunSettings } from './once.ts';
 import type { ReassignableCluster } from './reassignable-cluster.ts';
 import { ReassignmentExecutor } from './reassignment-executor.ts';
@@ -34,7 +34,7 @@ export function requestedMoves(cluster: WeighedCluster, requests: readonly Reque
     if (to.length < Math.min(of.minInSync, of.replicas.length))
       throw refusal(`it would have fewer replicas than its min.insync.replicas of ${of.minInSync}`);
     const move: PlannedReassignment = { of, to, causes: [{ kind: 'requested' }] };
-    for (const id of gainers(move)) {
+    for (const id of addingBrokers(move)) {
       const broker = cluster.brokers.find((each) => each.id === id);
       if (broker === undefined) throw refusal(`the cluster has no broker ${id}`);
       if (!broker.isUp || broker.isCordoned) throw refusal(`broker ${id} is ${broker.isUp ? 'cordoned' : 'down'}`);

@@ -10,24 +10,24 @@ const searchSteps = 64;
  * Gives members equal shares, with disk usage proportional to capacity. Each rack holds about one replica of every
  * partition, so brokers in a small rack get more.
  *
- * @param isDealt whether a broker's load is distributed among the members.
+ * @param isDistributed whether a broker's load is distributed among the members.
  */
 export function setShares(
   members: readonly BrokerLoadModel[],
   partitionLoads: readonly PartitionLoad[],
-  isDealt: (brokerLoad: BrokerLoadModel) => boolean,
+  isDistributed: (brokerLoad: BrokerLoadModel) => boolean,
   tolerance: number,
 ): void {
   const racks = [...Map.groupBy(members, ({ broker }) => broker.rack).values()];
   const knowsDisks = members.every(({ broker }) => (broker.capacityBytes ?? 0) > 0);
-  const dealtCounts = partitionLoads.map(({ brokerLoads }) => brokerLoads.filter(isDealt).length);
+  const dealtCounts = partitionLoads.map(({ brokerLoads }) => brokerLoads.filter(isDistributed).length);
   for (const [measure, name] of measures.entries()) {
     const weightOf = ({ broker }: BrokerLoadModel): number =>
       name === 'disk' && knowsDisks ? broker.capacityBytes! : 1;
     let [total, min, max] = [0, 0, 0];
     for (const [at, { brokerLoads, weights }] of partitionLoads.entries()) {
       const isOfLeader = measure >= firstOfLeader;
-      const count = isOfLeader ? Number(isDealt(brokerLoads[0])) : dealtCounts[at];
+      const count = isOfLeader ? Number(isDistributed(brokerLoads[0])) : dealtCounts[at];
       total += weights[measure] * count;
       min += isOfLeader ? 0 : weights[measure] * Math.floor(count / racks.length);
       max += weights[measure] * Math.ceil(count / racks.length);

@@ -58,7 +58,7 @@ export async function readRisks(work: NodeWork, id: number): Promise<StopRisk[]>
 }
 
 /** Throws CommandError for permanent risks, unless `--force` accepts them. */
-export function refuseLasting(work: NodeWork, id: number, risks: readonly StopRisk[]): void {
+export function rejectPermanentRisks(work: NodeWork, id: number, risks: readonly StopRisk[]): void {
   const lasting = risks.filter(({ isLasting }) => isLasting).map(({ text }) => text);
   if (lasting.length === 0 || work.flags.force === true) return;
   throw new CommandError(
@@ -70,7 +70,7 @@ export async function untilSafeToStop(work: NodeWork, id: number): Promise<void>
   work.say(`Checking that node ${id} can be stopped safely.`);
   await work.waitFor(`node ${id} can stop`, async () => {
     const risks = await readRisks(work, id);
-    refuseLasting(work, id, risks);
+    rejectPermanentRisks(work, id, risks);
     return risks.find(({ isLasting }) => !isLasting)?.text ?? null;
   });
   await work.cluster.confirmLease();
@@ -85,7 +85,7 @@ export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'):
 }
 
 /** Waits until the broker is up, has all replicas in sync, and has regained its preferred leaderships. */
-export async function untilWhole(work: NodeWork, id: number): Promise<void> {
+export async function waitUntilRecovered(work: NodeWork, id: number): Promise<void> {
   await untilBrokerIs(work, id, 'up');
   work.say(`Broker ${id} is online. Its replicas are catching up.`);
   await work.waitFor(`broker ${id} is in sync`, async () => {

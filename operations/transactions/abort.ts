@@ -13,10 +13,10 @@ interface Marker {
 }
 
 /** Identifies the transaction to abort. */
-export type Abortion = { readonly startOffset: bigint } | Marker;
+export type AbortSpec = { readonly startOffset: bigint } | Marker;
 
 /** Writes an abort marker to one partition, bypassing the coordinator. Throws CommandError. */
-export async function abort(client: Client, at: TopicPartition, abortion: Abortion): Promise<void> {
+export async function abort(client: Client, at: TopicPartition, abortion: AbortSpec): Promise<void> {
   const marker = 'startOffset' in abortion ? await findOpen(client, at, abortion.startOffset) : abortion;
   // If a producer's first transaction hangs, it has no coordinator epoch yet. Epoch 0 fences nothing.
   const coordinatorEpoch = Math.max(0, marker.coordinatorEpoch);

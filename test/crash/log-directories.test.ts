@@ -30,7 +30,7 @@ function start(t: TestContext, directories: readonly string[], options: Millrace
   return startMillrace({ ...options, properties }, t);
 }
 
-function authenticates(directory: string, topic: string): number[] {
+function logsIn(directory: string, topic: string): number[] {
   const names = readdirSync(directory).filter((name) => name.startsWith(`${topic}-`));
   return names.map((name) => Number(name.slice(topic.length + 1))).sort((a, b) => a - b);
 }
@@ -48,8 +48,7 @@ test('new logs go to the directory with the fewest, across topics, shards and re
   const data = directories.slice(1);
   const node = await start(t, directories);
   const client = await NodeClient.connect(node.port, t);
-  const counts = () =>
-    data.map((directory) => authenticates(directory, 'a').length + authenticates(directory, 'b').length);
+  const counts = () => data.map((directory) => logsIn(directory, 'a').length + logsIn(directory, 'b').length);
   await client.createTopic('a', 7);
   assert.deepEqual(await produceToAll(client, 'a', 7), new Array(7).fill(0));
   assert.deepEqual(counts().sort(), [2, 2, 3]);
@@ -78,8 +77,8 @@ for (const [fault, configs] of [
     const client = await NodeClient.connect(node.port, t);
     await client.createTopic('t', 4, { configs: configs });
     assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
-    const inBroken = authenticates(broken!, 't');
-    const inSound = authenticates(sound!, 't');
+    const inBroken = logsIn(broken!, 't');
+    const inSound = logsIn(sound!, 't');
     assert.equal(inBroken.length, 2);
     setFault(broken!, fault, true);
     const { errorCode: refused } = await client.produce('t', inBroken[0]!);
@@ -101,7 +100,7 @@ for (const [fault, configs] of [
     // New logs go to the remaining directory.
     await client.createTopic('later', 2);
     assert.deepEqual(await produceToAll(client, 'later', 2), [0, 0]);
-    assert.equal(authenticates(sound!, 'later').length, 2);
+    assert.equal(logsIn(sound!, 'later').length, 2);
     await node.stop();
     assert.equal(existsSync(join(sound!, '.kafka_cleanshutdown')), true);
     assert.equal(existsSync(join(broken!, '.kafka_cleanshutdown')), false);
@@ -138,8 +137,8 @@ async function fillUp(t: TestContext, directories: readonly string[], isMounted:
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
-  const [inFull] = authenticates(full!, 't');
-  const [inSound] = authenticates(sound!, 't');
+  const [inFull] = logsIn(full!, 't');
+  const [inSound] = logsIn(sound!, 't');
   let acknowledged = 1;
   for (;;) {
     const response = await client.produce('t', inFull!, { valueBytes: 50_000 });
@@ -169,7 +168,7 @@ test('an unmounted disk is not treated as a new directory, and the node starts o
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 4);
   assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
-  const [inAway] = authenticates(away, 't');
+  const [inAway] = logsIn(away, 't');
   await node.stop();
   renameSync(away, `${away}.unmounted`);
   mkdirSync(away);
@@ -183,7 +182,7 @@ test('an unmounted disk is not treated as a new directory, and the node starts o
     /^millrace: No `meta\.properties` found in [^\n]+ a log directory that this broker had is missing [^\n]+\n$/,
   );
   assert.ok(ended.stderr.includes(`found in ${away},`), ended.stderr);
-  assert.deepEqual(authenticates(away, 't'), []);
+  assert.deepEqual(logsIn(away, 't'), []);
 
   rmSync(away, { recursive: true });
   renameSync(`${away}.unmounted`, away);
@@ -210,7 +209,7 @@ test('a directory that cannot be read at start is offline; its logs are not recr
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
-  const [inGone] = authenticates(gone!, 't');
+  const [inGone] = logsIn(gone!, 't');
   await node.stop();
   await runCommand('mv', [gone!, `${gone!}.aside`]);
   await runCommand('touch', [gone!]);
@@ -221,7 +220,7 @@ test('a directory that cannot be read at start is offline; its logs are not recr
   assert.equal(codes[1 - inGone!], 0);
   await without.createTopic('later', 2);
   assert.deepEqual(await produceToAll(without, 'later', 2), [0, 0]);
-  assert.deepEqual(authenticates(sound!, 'later'), [0, 1]);
+  assert.deepEqual(logsIn(sound!, 'later'), [0, 1]);
   await node.stop();
   await runCommand('rm', [gone!]);
   await runCommand('mv', [`${gone!}.aside`, gone!]);

@@ -29,7 +29,9 @@ export interface CleanLogTask {
 }
 
 /** Messages from the log's owner. */
-export type CleaningOrder = { readonly kind: 'stop' } | { readonly kind: 'verdict'; readonly verdict: ReplaceVerdict };
+export type CleaningCommand =
+  | { readonly kind: 'stop' }
+  | { readonly kind: 'verdict'; readonly verdict: ReplaceVerdict };
 
 /** Background job: cleans a compacted log, and opens the files itself. */
 export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningReport> {
@@ -48,7 +50,7 @@ export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningR
   });
   let isStopped = false;
   let onResponse: ((verdict: ReplaceVerdict) => void) | undefined;
-  port.on('message', (order: CleaningOrder) => {
+  port.on('message', (order: CleaningCommand) => {
     if (order.kind === 'stop') isStopped = true;
     else onResponse?.(order.verdict);
   });

@@ -11,7 +11,7 @@ import {
 } from '#engine/security/acl-codes.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
-import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../../kit/option-parser.ts';
+import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';
 
 const named = (name: string, value: string, help: string): Option => ({ name, value, help });
@@ -56,9 +56,16 @@ export function readAction(given: ParsedOptions): AclAction {
   }
   const action = requireOneAction(given, ['list', 'add', 'remove'], '--list, --add, --remove. ');
   const denies = ['deny-principal', 'deny-host'];
-  refuseBeside(given, 'list', ['producer', 'consumer', 'allow-host', 'allow-principal', 'deny-host', 'deny-principal']);
-  refuseBeside(given, 'producer', ['operation', ...denies]);
-  refuseBeside(given, 'consumer', ['operation', ...denies]);
+  rejectConflictingOptions(given, 'list', [
+    'producer',
+    'consumer',
+    'allow-host',
+    'allow-principal',
+    'deny-host',
+    'deny-principal',
+  ]);
+  rejectConflictingOptions(given, 'producer', ['operation', ...denies]);
+  rejectConflictingOptions(given, 'consumer', ['operation', ...denies]);
   const refuse = (isWrong: boolean, message: string): void => {
     if (isWrong) throw new OptionError(message);
   };

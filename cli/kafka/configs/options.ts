@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { CommandError } from '../../kit/command-error.ts';
 import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
-import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../../kit/option-parser.ts';
+import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';
 import { repeated } from '../../kit/repeated.ts';
 
@@ -87,7 +87,7 @@ export interface Task {
 /** Throws CommandError for conflicting options. */
 export async function readTask(given: ParsedOptions): Promise<Task> {
   const action = requireOneAction(given, ['describe', 'alter']);
-  refuseBeside(given, 'describe', ['add-config', 'delete-config']);
+  rejectConflictingOptions(given, 'describe', ['add-config', 'delete-config']);
   const entities = readEntities(given);
   const { type, name } = entities[0];
   for (const each of entities) if (each.name) await checkName(each.type, each.name);

@@ -32,7 +32,7 @@ const deserializers: Readonly<Record<string, Deserializer>> = {
   LongDeserializer: sized('LongDeserializer', 8, (view) => String(view.getBigInt64(0))),
   FloatDeserializer: sized('Deserializer', 4, (view) => floatText(view.getFloat32(0))),
   DoubleDeserializer: sized('Deserializer', 8, (view) => doubleText(view.getFloat64(0))),
-  BooleanDeserializer: sized('BooleanDeserializer', 1, (view) => truth(view.getUint8(0))),
+  BooleanDeserializer: sized('BooleanDeserializer', 1, (view) => booleanText(view.getUint8(0))),
   UUIDDeserializer: (bytes) => uuid(text.decode(bytes)),
   VoidDeserializer: () => {
     throw new DeserializeError('Data should be null for a VoidDeserializer.');
@@ -55,7 +55,7 @@ function shownByte(byte: number): string {
   return isPlain ? String.fromCharCode(byte) : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
-function truth(byte: number): string {
+function booleanText(byte: number): string {
   if (byte > 1) throw new DeserializeError(`Unexpected byte received by BooleanDeserializer: ${byte}`);
   return String(byte === 1);
 }

@@ -1,6 +1,6 @@
 /** The command line of `kafka-consumer-groups.sh`. */
 import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
-import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../kit/option-program.ts';
 
 const actions = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'] as const;
@@ -98,9 +98,9 @@ export function parseGroupsOptions(parameters: readonly string[], warn: (line: s
     throw new OptionError('Option [delete-offsets] takes the following options: [group], [topic]');
   }
   if (parsed.has('reset-offsets')) checkReset(parsed, warn);
-  refuseBeside(parsed, 'group', ['all-groups']);
-  refuseBeside(parsed, 'group', ['list']);
-  refuseBeside(parsed, 'topic', ['list', 'describe']);
+  rejectConflictingOptions(parsed, 'group', ['all-groups']);
+  rejectConflictingOptions(parsed, 'group', ['list']);
+  rejectConflictingOptions(parsed, 'topic', ['list', 'describe']);
   return { action: requireOneAction(parsed, actions), parsed };
 }
 
@@ -134,7 +134,7 @@ function checkReset(parsed: ParsedOptions, warn: (line: string) => void): void {
   }
   requireGroups(parsed, 'reset-offsets');
   for (const scenario of resetScenarios) {
-    refuseBeside(
+    rejectConflictingOptions(
       parsed,
       scenario,
       resetScenarios.filter((other) => other !== scenario),

@@ -1,6 +1,6 @@
 /** Options shared by `kafka-consumer-perf-test.sh` and `kafka-share-consumer-perf-test.sh`. */
 import { CommandError } from '../../kit/command-error.ts';
-import { type Option, OptionError, type ParsedOptions, refuseBeside } from '../../kit/option-parser.ts';
+import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 
 export interface Measure {
@@ -45,7 +45,7 @@ export function measureOf(
   parsed: ParsedOptions,
   say: (line: string) => void,
 ): Measure & { readonly properties: Map<string, string> } {
-  refuseBeside(parsed, 'consumer.config', ['command-config']);
+  rejectConflictingOptions(parsed, 'consumer.config', ['command-config']);
   if (parsed.has('messages')) say('Warning: --messages is deprecated. Use --num-records instead.');
   if (parsed.has('consumer.config')) say('Warning: --consumer.config is deprecated. Use --command-config instead.');
   const intervalMs = parsed.integer('reporting-interval') ?? 5000;

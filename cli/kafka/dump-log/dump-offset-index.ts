@@ -4,7 +4,7 @@ import { CommandError } from '../../kit/command-error.ts';
 import { FileWindow } from '../../kit/file-window.ts';
 import { storedBatches } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';
-import { besides, startOffset } from './file-name.ts';
+import { siblingPath, startOffset } from './file-name.ts';
 import { IndexFile } from './index-file.ts';
 
 export interface IndexOptions {
@@ -19,7 +19,7 @@ export interface IndexOptions {
 /** Dumps an `.index` and checks it against its `.log`. Returns the problems as lines. Throws CommandError. */
 export async function dumpOffsetIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
-  using log = new FileWindow(besides(path, '.log'));
+  using log = new FileWindow(siblingPath(path, '.log'));
   using index = new IndexFile(path, baseOffset, 8);
   if (index.count === 0) {
     output.text += `${path} is empty.\n`;

@@ -6,7 +6,7 @@ import { greatestTimestamp } from '../../kit/open-records.ts';
 import { loadBatch, type StoredBatch, storedBatches } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';
 import type { IndexOptions } from './dump-offset-index.ts';
-import { besides, startOffset } from './file-name.ts';
+import { siblingPath, startOffset } from './file-name.ts';
 import { IndexFile } from './index-file.ts';
 
 /** The problems found in a `.timeindex`, as output lines. */
@@ -19,8 +19,8 @@ interface Problems {
 /** Dumps a `.timeindex` and checks it against its `.log` and `.index`. Returns the problems. Throws CommandError. */
 export async function dumpTimeIndex(path: string, options: IndexOptions, output: TextOutput): Promise<string[]> {
   const baseOffset = startOffset(path);
-  using log = new FileWindow(besides(path, '.log'));
-  using offsets = new IndexFile(besides(path, '.index'), baseOffset, 8);
+  using log = new FileWindow(siblingPath(path, '.log'));
+  using offsets = new IndexFile(siblingPath(path, '.index'), baseOffset, 8);
   using times = new IndexFile(path, baseOffset, 12);
   if (options.isSanityCheck) {
     checkSanity(times, baseOffset);

@@ -26,6 +26,6 @@ export function snapshotLine(path: string): string {
 }
 
 /** The path of the same segment's file with another suffix. */
-export function besides(path: string, suffix: string): string {
+export function siblingPath(path: string, suffix: string): string {
   return join(dirname(path), `${basename(path).split('.')[0]}${suffix}`);
 }

@@ -109,7 +109,7 @@ class MetadataReading implements ReadMetadata {
   private replayBytes(bytes: Uint8Array, start: number, end: number, offset: number): void {
     try {
       const record = this.codec.decode(this.reader.reset(bytes, start, end));
-      if (this.isOfTransaction(record)) return;
+      if (this.handleTransactional(record)) return;
       if (this.open === null) replayRecord(this.state, record);
       else this.open.push({ bytes: bytes.slice(start, end), offset });
     } catch (error) {
@@ -118,7 +118,7 @@ class MetadataReading implements ReadMetadata {
     }
   }
 
-  private isOfTransaction({ apiKey }: MetadataRecord): boolean {
+  private handleTransactional({ apiKey }: MetadataRecord): boolean {
     const { open } = this;
     switch (apiKey) {
       case recordKey.beginTransaction:

@@ -1,6 +1,6 @@
 /** The command line of `kafka-share-groups.sh`. */
 import { commandConfig, requiredBootstrapServer } from '../../kit/connection-options.ts';
-import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../kit/option-program.ts';
 
 const actions = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
@@ -64,8 +64,8 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
     throw errorOf('delete-offsets', 'takes the following options: [group], [topic]');
   }
   if (parsed.has('reset-offsets')) checkReset(parsed);
-  refuseBeside(parsed, 'group', ['all-groups', 'list']);
-  refuseBeside(parsed, 'topic', ['list', 'describe', 'delete']);
+  rejectConflictingOptions(parsed, 'group', ['all-groups', 'list']);
+  rejectConflictingOptions(parsed, 'topic', ['list', 'describe', 'delete']);
   const text = `${actions.map((name) => `--${name}`).join(', ')}.`;
   return { action: requireOneAction(parsed, actions, text), parsed };
 }
@@ -115,6 +115,6 @@ function checkReset(parsed: ParsedOptions): void {
   if (!parsed.has('group')) throw errorOf('reset-offsets', 'takes the option: [group]');
   for (const names of [scopes, scenarios]) {
     requireAny(parsed, 'reset-offsets', names);
-    for (const [index, name] of names.entries()) refuseBeside(parsed, name, names.slice(index + 1));
+    for (const [index, name] of names.entries()) rejectConflictingOptions(parsed, name, names.slice(index + 1));
   }
 }

@@ -1,7 +1,7 @@
 /** The command line of `kafka-streams-groups.sh`. */
 
 import { commandConfig, requiredBootstrapServer } from '../../kit/connection-options.ts';
-import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../kit/option-program.ts';
 import { resetScenarios, scenarioOptions } from '../consumer-groups/options.ts';
 import { checkDescribe, errorOf, refuseUnavailable, requireAny } from '../share-groups/options.ts';
@@ -71,8 +71,8 @@ export function parseStreamsGroupsOptions(parameters: readonly string[]): Stream
   checkInternalTopics(parsed);
   if (!parsed.has('reset-offsets') && (parsed.has('dry-run') || parsed.has('execute')))
     throw new OptionError('Only Option [reset-offsets] accepts [execute] or [dry-run]');
-  refuseBeside(parsed, 'group', ['all-groups', 'list']);
-  refuseBeside(parsed, 'input-topic', ['list', 'describe', 'delete']);
+  rejectConflictingOptions(parsed, 'group', ['all-groups', 'list']);
+  rejectConflictingOptions(parsed, 'input-topic', ['list', 'describe', 'delete']);
   const text = '--list, --describe, --delete, --reset-offsets, or --delete-offsets.';
   return { action: requireOneAction(parsed, actions, text), parsed };
 }
@@ -90,7 +90,8 @@ function checkReset(parsed: ParsedOptions): void {
     throw errorOf('reset-offsets', `${text} [dry-run]`);
   }
   requireAny(parsed, 'reset-offsets', groups);
-  for (const [index, name] of resetScenarios.entries()) refuseBeside(parsed, name, resetScenarios.slice(index + 1));
+  for (const [index, name] of resetScenarios.entries())
+    rejectConflictingOptions(parsed, name, resetScenarios.slice(index + 1));
 }
 
 function checkInternalTopics(parsed: ParsedOptions): void {

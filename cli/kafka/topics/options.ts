@@ -1,7 +1,7 @@
 /** The command line of `kafka-topics.sh`. */
 import { CommandError } from '../../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer } from '../../kit/connection-options.ts';
-import { OptionError, type ParsedOptions, refuseBeside, requireOptions } from '../../kit/option-parser.ts';
+import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import type { OptionProgram } from '../../kit/option-program.ts';
 import { requireOneAction } from '../../kit/option-program.ts';
 
@@ -96,7 +96,7 @@ export function checkOptions(given: ParsedOptions): TopicAction {
     }
     requireOptions(given, 'partitions');
   }
-  if (action === 'create') refuseBeside(given, 'replica-assignment', ['partitions', 'replication-factor']);
-  for (const [option, others] of excluded) refuseBeside(given, option, others);
+  if (action === 'create') rejectConflictingOptions(given, 'replica-assignment', ['partitions', 'replication-factor']);
+  for (const [option, others] of excluded) rejectConflictingOptions(given, option, others);
   return action;
 }

@@ -1,4 +1,4 @@
-import type { Abortion } from '../../../operations/transactions/abort.ts';
+import type { AbortSpec } from '../../../operations/transactions/abort.ts';
 import type { Search } from '../../../operations/transactions/find-hanging.ts';
 import type { Arguments } from '../../kit/argument-parser.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -8,7 +8,7 @@ const defaultTimeoutMinutes = 15;
 const minuteMs = 60_000;
 
 /** Throws CommandError. */
-export function parseAbortion(given: Arguments): Abortion {
+export function parseAbortSpec(given: Arguments): AbortSpec {
   const startOffset = longArgument(given, 'start-offset');
   const producerId = longArgument(given, 'producer-id');
   const producerEpoch = integerArgument(given, 'producer-epoch', 'Short');

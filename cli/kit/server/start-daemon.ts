@@ -39,7 +39,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
     child.once('error', failed);
     child.once('exit', (code) => done(code ?? 1));
   });
-  const code = await Promise.race([ended, isWell(log, sizeBefore)]);
+  const code = await Promise.race([ended, waitUntilStarted(log, sizeBefore)]);
   if (code !== null) {
     throw new CommandError(`${lastLineOf(log)}\nThe node exited with status ${code}; see ${log}`);
   }
@@ -48,7 +48,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
 }
 
 /** Resolves once the node counts as started. Does not keep the process alive. */
-async function isWell(log: string, sizeBefore: number): Promise<null> {
+async function waitUntilStarted(log: string, sizeBefore: number): Promise<null> {
   const endMs = performance.now() + silentMs;
   while (statSync(log).size === sizeBefore && performance.now() < endMs)
     await sleep(lookAgainMs, undefined, { ref: false });

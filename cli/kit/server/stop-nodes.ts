@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommandError } from '../command-error.ts';
 import { installation } from '../installation.ts';
-import { readPropertiesIfThere } from '../properties-file.ts';
+import { readPropertiesIfPresent } from '../properties-file.ts';
 import {
   listProcesses,
   nodesAmong,
@@ -15,7 +15,7 @@ import {
 
 /** The nodes of this installation. */
 export function runningNodes(): RunningNode[] {
-  return nodesAmong(listProcesses(), realpathSync(join(installation, 'bin/millrace.js')), readPropertiesIfThere);
+  return nodesAmong(listProcesses(), realpathSync(join(installation, 'bin/millrace.js')), readPropertiesIfPresent);
 }
 
 /** Sends SIGTERM (or the signal in SIGNAL) to nodes of this installation. Throws CommandError. */

@@ -93,7 +93,7 @@ export class PartitionCopy {
         const startOffset = Math.max(this.startOffset, this.segments[0].startOffset);
         return { entry: { ...before, startOffset, leaderEpoch, segments: this.segments }, doubt: null };
       }
-      while (this.segments.length > 0 && !(await this.goOnAfter(this.segments.at(-1)!))) this.segments.pop();
+      while (this.segments.length > 0 && !(await this.resumeAfter(this.segments.at(-1)!))) this.segments.pop();
     }
     for (const each of this.segments) this.noteEpochs(each);
     this.base = this.segments.length > 0 ? before!.base : null;
@@ -174,7 +174,7 @@ export class PartitionCopy {
   }
 
   /** Loads the producer state at the end of a segment. Returns false if its snapshot is missing or corrupt. */
-  private async goOnAfter(segment: SegmentEntry): Promise<boolean> {
+  private async resumeAfter(segment: SegmentEntry): Promise<boolean> {
     const { store, signal } = this.copying;
     const stored = storedSegment(this.topic, this.partition, segment);
     const bytes = await store.fetchIndex(stored, 'producerSnapshot', signal).catch((error: unknown) => {
@@ -192,7 +192,7 @@ export class PartitionCopy {
   private async takeTiered({ entry, copy }: TieredSegment): Promise<void> {
     const hasNext = entry.startOffset <= this.nextOffset && this.nextOffset <= entry.endOffset;
     const fits = entry.startOffset === this.nextOffset || (hasNext && this.segments.length === 0);
-    if (!fits || !(await this.agrees(entry)) || !(await copy()) || !(await this.goOnAfter(entry))) return;
+    if (!fits || !(await this.agrees(entry)) || !(await copy()) || !(await this.resumeAfter(entry))) return;
     this.segments.push(entry);
     this.noteEpochs(entry);
     this.copying.added(entry);

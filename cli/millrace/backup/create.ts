@@ -172,7 +172,7 @@ class BackupRun {
     for (let round = 1; ; round++) {
       await this.retrying(() => groups.readShareGroups());
       const point = await takeConsistentPoint(unpaced, isWanted);
-      for (const name of point.restoring) this.leaveOut(name, 'it is being restored');
+      for (const name of point.restoring) this.skipTopic(name, 'it is being restored');
       this.checkSelection(point);
       const doubts = new Map<string, CopiedPartition['doubt']>();
       const ofGroups = await groups.readCommits(point.offsets, point.takenAtMs);
@@ -252,7 +252,7 @@ class BackupRun {
           throw signal.reason;
         }
         topics.delete(id);
-        this.leaveOut(name, 'it was deleted during the backup');
+        this.skipTopic(name, 'it was deleted during the backup');
       }
     });
     this.topics = topics;
@@ -265,7 +265,7 @@ class BackupRun {
     await inParallel(topics, requestsAtOnce, async (point) => {
       const { id, name } = point.topic;
       const settings = all.get(name);
-      if (settings === undefined) return this.leaveOut(name, 'it was deleted during the backup');
+      if (settings === undefined) return this.skipTopic(name, 'it was deleted during the backup');
       const last = this.topics.get(id);
       const saved = last === undefined ? await this.earlier.topic(id) : last.saved;
       const reused = this.options.isFull ? undefined : saved && { ...saved, isOwn: false };
@@ -324,7 +324,7 @@ class BackupRun {
     return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  private leaveOut(topic: string, reason: string): void {
+  private skipTopic(topic: string, reason: string): void {
     this.isWhole = false;
     this.warnings.add(`topic ${topic} is left out: ${reason}`);
   }

@@ -49,7 +49,7 @@ export class Lock implements AsyncDisposable {
     for (let round = 0; ; round++) {
       const lock = new Lock(objects, kind, staleMs);
       await lock.write();
-      const rival = await lock.rival(kind);
+      const rival = await lock.findConflictingLock(kind);
       if (rival === null) {
         lock.timer = setInterval(() => lock.renew(), staleMs / 10).unref();
         return lock;
@@ -94,7 +94,7 @@ export class Lock implements AsyncDisposable {
   }
 
   /** The key of a live conflicting lock. Ages use the store's clock. A prune removes stale locks. */
-  private async rival(kind: LockKind): Promise<string | null> {
+  private async findConflictingLock(kind: LockKind): Promise<string | null> {
     const all = await Array.fromAsync(listAll(this.objects, folders.locks));
     const own = all.find(({ key }) => key === this.key);
     if (own === undefined) throw new CommandError(`${this.objects.address} does not list what was just written to it`);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context } from '../context.ts';
-import { picturesOf } from './results/charts.ts';
+import { renderCharts } from './results/charts.ts';
 import { pageOf } from './results/page.ts';
 import type { BenchReport } from './results/report.ts';
 import { reportLines } from './results/tables.ts';
@@ -59,7 +59,7 @@ export function present(
 function writeCharts(report: BenchReport, directory: string): void {
   writing(directory, (path) => mkdirSync(path, { recursive: true }));
   const names = new Set<string>();
-  for (const { title, svg } of picturesOf(report)) {
+  for (const { title, svg } of renderCharts(report)) {
     const words =
       title
         .toLowerCase()

@@ -39,9 +39,9 @@ export class ClusterProcesses {
       const child = new NodeChild(this.run.command(node), {
         line: (text) => {
           this.run.say(prefix + text);
-          if (this.run.serves(text)) this.nowServes(node);
+          if (this.run.serves(text)) this.onNodeReady(node);
         },
-        ended: (status) => this.nowEnded(node, status),
+        ended: (status) => this.onNodeExit(node, status),
       });
       this.children.set(node, child);
     }
@@ -85,7 +85,7 @@ export class ClusterProcesses {
     return all;
   }
 
-  private nowServes(node: PreparedNode): void {
+  private onNodeReady(node: PreparedNode): void {
     if (this.serving.has(node)) return;
     this.serving.add(node);
     const brokers = this.cluster.nodes.filter(({ isBroker }) => isBroker);
@@ -93,7 +93,7 @@ export class ClusterProcesses {
     this.run.say(`the cluster serves; bootstrap servers: ${bootstrapServers(brokers)} (Ctrl-C stops it)`);
   }
 
-  private nowEnded(node: PreparedNode, status: number | null): void {
+  private onNodeExit(node: PreparedNode, status: number | null): void {
     if (this.isStopping) return;
     const how = status === null ? 'was killed' : `exited with status ${status}`;
     this.run.say(`node ${node.nodeId} ${how}`);

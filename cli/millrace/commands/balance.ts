@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { balanceContinuously } from '../../../operations/balance/continuous.ts';
-import { amountText, moveSentence, planJson, shortcomings } from '../../../operations/balance/explain.ts';
+import { amountText, moveSentence, planJson, unmetGoals } from '../../../operations/balance/explain.ts';
 import { type BalancePlan, measures } from '../../../operations/balance/model.ts';
 import { balanceOnce, planFor, planSummary } from '../../../operations/balance/once.ts';
 import {
@@ -66,7 +66,7 @@ export function addBalance(program: Command, context: Context): void {
       withCluster(context, command, { waitMs: null, say }, async (cluster, signal) => {
         const { format } = command.optsWithGlobals<CommonOptions>();
         const settings = runSettings(flags, signal, say);
-        if ((await cluster.glance([])).moving.size > 0) {
+        if ((await cluster.readProgress([])).moving.size > 0) {
           throw new CommandError('Partitions are being reassigned. Try again when the reassignments have finished.');
         }
         if (flags.sample > 0) context.streams.stderr.write(`Measuring the traffic for ${flags.sample} s.\n`);
@@ -113,5 +113,5 @@ function printPlan(context: Context, plan: BalancePlan, bytesPerSecond: number):
   for (const move of plan.moves) context.say(moveSentence(move));
   if (plan.moves.length > 0) context.say('');
   context.print(rows, 'table');
-  for (const line of ['', ...shortcomings(plan), planSummary(plan, bytesPerSecond)]) context.say(line);
+  for (const line of ['', ...unmetGoals(plan), planSummary(plan, bytesPerSecond)]) context.say(line);
 }

@@ -28,13 +28,13 @@ export function addDebug(program: Command, context: Context): void {
       if (out === '-') {
         const bundle = await gather(options, command, context);
         context.streams.stdout.write(bundle.toArchive(Date.now()));
-        return tellMissing(bundle, context);
+        return reportMissing(bundle, context);
       }
       const file = create(out);
       try {
         const bundle = await gather(options, command, context);
         writeFileSync(file, bundle.toArchive(Date.now()));
-        tellMissing(bundle, context);
+        reportMissing(bundle, context);
         context.say(
           `wrote ${out} with ${bundle.fileCount} parts. It contains the names of hosts, users, topics and groups.`,
         );
@@ -48,7 +48,7 @@ export function addDebug(program: Command, context: Context): void {
     });
 }
 
-function tellMissing(bundle: Bundle, context: Context): void {
+function reportMissing(bundle: Bundle, context: Context): void {
   for (const line of bundle.missingLines()) context.streams.stderr.write(`left out ${cellText(line)}\n`);
 }
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
-import type { LetterPlace } from '../../../client/dead-letter-format.ts';
+import type { DeadLetterPosition } from '../../../client/dead-letter-format.ts';
 import { replaysTopic } from '../../../client/dead-letter-notes.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
 import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../../client/dead-letters.ts';
@@ -128,7 +128,7 @@ function some(names: readonly string[]): string {
   return `${names.slice(0, maxNamed).join(' ')}${more}`;
 }
 
-async function show(client: Client, topic: string, place: LetterPlace, format: Format, context: Context) {
+async function show(client: Client, topic: string, place: DeadLetterPosition, format: Format, context: Context) {
   const { letter, record } = await readDeadLetter(client, topic, place);
   const row = {
     ...letterRow(letter, false),
@@ -167,9 +167,9 @@ function letterRow(letter: DeadLetter, isShort: boolean): Row {
 
 /** Returns null for an invalid timestamp. */
 const timeText = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
-const placeText = ({ partition, offset }: LetterPlace): string => `${partition}:${offset}`;
+const placeText = ({ partition, offset }: DeadLetterPosition): string => `${partition}:${offset}`;
 
-function placeOf(text: string): LetterPlace {
+function placeOf(text: string): DeadLetterPosition {
   const match = /^(\d{1,9}):(\d{1,15})$/.exec(text.trim());
   if (match === null)
     throw new CommandError(`"${text}" does not identify a dead letter: PARTITION:OFFSET is expected, such as 0:17`);

@@ -5,7 +5,7 @@ import { type Address, parseAddresses } from '../../../client/addresses.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { clientSettings } from '../../kit/connect.ts';
 import { installation } from '../../kit/installation.ts';
-import { readPropertiesFile, readPropertiesIfThere } from '../../kit/properties-file.ts';
+import { readPropertiesFile, readPropertiesIfPresent } from '../../kit/properties-file.ts';
 import { listProcesses, nodesAmong, selectNodes } from '../../kit/server/running-nodes.ts';
 import type { CommonOptions, Context } from '../context.ts';
 import type { PropertyLine } from '../doctor/advice.ts';
@@ -50,7 +50,7 @@ const advertised = /^\s*advertised\.listeners\s*[=:]/;
 /** Where `advertised.listeners` is set for a node on this machine; null for remote nodes. */
 function placeOfAdvertised(nodeId: number): PropertyLine | null {
   const launcher = realpathSync(join(installation, 'bin/millrace.js'));
-  const nodes = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfThere), {
+  const nodes = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfPresent), {
     nodeId: String(nodeId),
     role: undefined,
   });

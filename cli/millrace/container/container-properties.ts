@@ -29,7 +29,7 @@ const openGateway = 'millrace.http.allow.anonymous';
 const ownController = 'CONTROLLER://127.0.0.1:0';
 
 /** Defaults for a single-node cluster. */
-const lonely = {
+const singleNodeDefaults = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
@@ -98,7 +98,7 @@ function missingProperties(given: ReadonlyMap<string, string>): [string, string]
   );
   if (listeners === undefined) missing.push(['advertised.listeners', 'PLAINTEXT://localhost:9092']);
   if (protocols !== undefined) missing.push(['listener.security.protocol.map', `${protocols},CONTROLLER:PLAINTEXT`]);
-  missing.push(...Object.entries(lonely).filter(([key]) => !given.has(key)));
+  missing.push(...Object.entries(singleNodeDefaults).filter(([key]) => !given.has(key)));
   return missing;
 }
 

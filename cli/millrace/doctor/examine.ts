@@ -176,7 +176,7 @@ async function examineMember(
   }
   const { broker } = reached;
   try {
-    if (await isSomebodyElse(broker, member.nodeId, clusterId)) {
+    if (await hasIdentityMismatch(broker, member.nodeId, clusterId)) {
       return bad({
         what: `broker ${member.nodeId} tells clients to connect to ${where}, but another node responds there`,
         advice,
@@ -189,7 +189,7 @@ async function examineMember(
 }
 
 /** Brokers before 4.4 do not compare the ids in the request. */
-async function isSomebodyElse(broker: KnownBroker, nodeId: number, clusterId: string | null): Promise<boolean> {
+async function hasIdentityMismatch(broker: KnownBroker, nodeId: number, clusterId: string | null): Promise<boolean> {
   const request = { clientSoftwareName: 'millrace-doctor', clientSoftwareVersion: '1', clusterId, nodeId };
   const firstVersionWithIds = 5;
   if (broker.versionOf(apiKey.ApiVersions) < firstVersionWithIds) return false;

@@ -45,7 +45,7 @@ export async function decommissionNode(
     return;
   }
   // One of only two voters must be removed while it is running. Other voters are stopped first, or they might rejoin.
-  if (isVoter && voters.length === 2) await giveUpOneOfTwo(work, id, isUpIn(survey, id));
+  if (isVoter && voters.length === 2) await removeOneOfTwoVoters(work, id, isUpIn(survey, id));
   const isSilent = voters.some((each) => each.id === id && each.role === 'silent');
   if (isBroker ? isUpIn(await work.survey(), id) : !isSilent) await stop(work, id, survey, isBroker);
   else if (isBroker)
@@ -77,7 +77,7 @@ async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
   );
 }
 
-async function giveUpOneOfTwo(work: NodeWork, id: number, isUp: boolean): Promise<void> {
+async function removeOneOfTwoVoters(work: NodeWork, id: number, isUp: boolean): Promise<void> {
   const key = 'controller.quorum.auto.join.enable';
   if (isUp && (await readSetting(work, id, key)) === 'true') {
     throw new CommandError(

@@ -6,7 +6,7 @@ import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { fillBroker } from '../../../operations/node/drain.ts';
 import type { NodeWork } from '../../../operations/node/node-work.ts';
 import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
-import { isKnown, isUpIn, untilWhole } from '../../../operations/node/steps.ts';
+import { isKnown, isUpIn, waitUntilRecovered } from '../../../operations/node/steps.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readBrokerConfig } from '../../kit/properties-file.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
@@ -16,7 +16,7 @@ import { runShell, startHere } from './switches.ts';
 import { addVoterFor, mayChangeVoters } from './votes.ts';
 
 /** The initial state of the local node and the cluster. */
-interface Newcomer {
+interface JoiningNode {
   readonly file: string;
   readonly config: BrokerConfig;
   readonly empty: readonly OwnDirectory[];
@@ -26,7 +26,7 @@ interface Newcomer {
   readonly runs: boolean;
 }
 
-async function meet(work: NodeWork, file: string): Promise<Newcomer> {
+async function inspectNode(work: NodeWork, file: string): Promise<JoiningNode> {
   const config = readBrokerConfig(file);
   const { nodeId: id } = config;
   const [directories, survey, members] = [await readDirectories(config), await work.survey(), await work.members()];
@@ -47,7 +47,7 @@ async function meet(work: NodeWork, file: string): Promise<Newcomer> {
 }
 
 /** Formats the node, starts it and adds it as a voter, skipping completed steps. */
-async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Newcomer): Promise<void> {
+async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: JoiningNode): Promise<void> {
   const { nodeId: id } = config;
   const { startWith } = work.flags;
   if (empty.length > 0) {
@@ -80,7 +80,7 @@ export async function addNode(work: NodeWork, fileOrId: string | number, fill: R
 }
 
 async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; isBroker: boolean }> {
-  const newcomer = await meet(work, file);
+  const newcomer = await inspectNode(work, file);
   const { nodeId: id, isBroker } = newcomer.config;
   if (newcomer.isKnown && newcomer.empty.length > 0) {
     const advice = 'Give the new node another node.id, or use `millrace node replace` if it replaces that one.';
@@ -91,7 +91,7 @@ async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; 
 }
 
 export async function replaceNode(work: NodeWork, file: string): Promise<void> {
-  const newcomer = await meet(work, file);
+  const newcomer = await inspectNode(work, file);
   const { nodeId: id, isBroker } = newcomer.config;
   if (!newcomer.isKnown) throw new CommandError(`The cluster has no node ${id}. \`millrace node add\` adds a new one.`);
   if (newcomer.empty.length > 0) {
@@ -110,7 +110,7 @@ export async function replaceNode(work: NodeWork, file: string): Promise<void> {
       work.say(`Accepting the loss of the records that only node ${id} had in ${partitionsText(alone)}.`);
   }
   await bringUp(work, newcomer);
-  if (isBroker) await untilWhole(work, id);
+  if (isBroker) await waitUntilRecovered(work, id);
   const offline = [...(await work.survey()).partitions.values()].filter(({ leader }) => leader < 0);
   if (offline.length > 0) {
     const advice = '`kafka-leader-election.sh --election-type UNCLEAN` elects one, and loses the records that it lacks';

@@ -8,10 +8,10 @@ import {
   isKnown,
   isUpIn,
   readRisks,
-  refuseLasting,
+  rejectPermanentRisks,
   untilBrokerIs,
   untilSafeToStop,
-  untilWhole,
+  waitUntilRecovered,
 } from '../../../operations/node/steps.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { localDaemon, type NodeSwitch, runShell } from './switches.ts';
@@ -31,7 +31,7 @@ export async function restartNodes(work: NodeWork, named: readonly number[] | nu
   for (const id of new Set(named ?? all)) {
     if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
     switches.set(id, await switchOf(work, id, survey));
-    refuseLasting(work, id, await readRisks(work, id));
+    rejectPermanentRisks(work, id, await readRisks(work, id));
   }
   for (const [id, nodeSwitch] of switches) await restart(work, id, nodeSwitch, isKnown(id, survey, []));
 }
@@ -74,13 +74,13 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
       throw new CommandError(`${error.message}\nNode ${id} may be down now. No further node was stopped.`);
     }
   });
-  if (isBroker) await untilWhole(work, id);
-  if (isVoter) await untilHeard(work, id);
+  if (isBroker) await waitUntilRecovered(work, id);
+  if (isVoter) await waitForVoterFetch(work, id);
   work.say(`Node ${id} is back.`);
 }
 
 /** A stopped voter still appears live for a few seconds, so wait until it fetches again. */
-async function untilHeard(work: NodeWork, id: number): Promise<void> {
+async function waitForVoterFetch(work: NodeWork, id: number): Promise<void> {
   let firstSeenMs: number | undefined;
   await work.waitFor(`controller ${id} is back`, async () => {
     const voter = votersIn(await work.members()).find((each) => each.id === id);

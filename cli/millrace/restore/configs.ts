@@ -15,7 +15,7 @@ export interface Fitted {
   readonly notes: string[];
 }
 
-const isOfTier = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
+const isTieringKey = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
 
 /** `wantedFactor` is the value of `--replication-factor`. */
 export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean, wantedFactor?: number): Fitted {
@@ -35,7 +35,8 @@ export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean,
   }
   for (const key of configs.keys()) {
     // Throttles refer to the brokers of a past reassignment.
-    if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isOfTier(key))) configs.delete(key);
+    if (key.endsWith('.throttled.replicas') || key === restoreKey || (!hasTier && isTieringKey(key)))
+      configs.delete(key);
   }
   configs.delete(sourceEpochKey);
   if (configs.delete(mirrorNameKey)) {
@@ -79,7 +80,7 @@ export interface Contents {
   readonly sizeBytes: number;
 }
 
-export interface Threat {
+export interface RetentionRisk {
   readonly key: string;
   /** A value that would retain the records. */
   readonly value: string;
@@ -90,9 +91,13 @@ export interface Threat {
  * The retention limits that would immediately delete restored records. `effective` is the topic's config including
  * defaults.
  */
-export function threats(effective: ReadonlyMap<string, string>, contents: Contents, nowMs: number): Threat[] {
+export function retentionRisks(
+  effective: ReadonlyMap<string, string>,
+  contents: Contents,
+  nowMs: number,
+): RetentionRisk[] {
   if (effective.get('cleanup.policy')?.includes('delete') === false) return [];
-  const found: Threat[] = [];
+  const found: RetentionRisk[] = [];
   const retentionMs = Number(effective.get('retention.ms'));
   const ageMs = nowMs - contents.oldestMs;
   if (retentionMs >= 0 && ageMs > retentionMs) {

@@ -25,7 +25,7 @@ const trialMs = 30_000;
 const random = new SystemRandom();
 
 /** Null if a topic's segments can be borrowed. */
-export function whyNotInstant(
+export function instantRestoreBlocker(
   configs: ReadonlyMap<string, string>,
   sources: readonly BackedPartition[],
   { address, isEncrypted }: { readonly address: string; readonly isEncrypted: boolean },

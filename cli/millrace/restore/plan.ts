@@ -15,12 +15,12 @@ import { backupWarnings, earlierStates, hasTransactions } from './backup-differe
 import { backupsOf } from './backups.ts';
 import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
-import { type Contents, checkedSubjects, fitted, threats } from './configs.ts';
+import { type Contents, checkedSubjects, fitted, retentionRisks } from './configs.ts';
 import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
 import { epochsOf } from './history.ts';
-import { borrowable, whyNotInstant } from './instant-restore.ts';
+import { borrowable, instantRestoreBlocker } from './instant-restore.ts';
 import { grouped, some } from './notes.ts';
 import { markText, readMark } from './progress-mark.ts';
 import { type PartitionRecords, planRecords } from './records.ts';
@@ -217,7 +217,7 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
-  const hindrance = mayBorrow ? whyNotInstant(configs, sources, facts, target.tierAddress) : null;
+  const hindrance = mayBorrow ? instantRestoreBlocker(configs, sources, facts, target.tierAddress) : null;
   if (hindrance !== null && begun !== null)
     throw new CommandError(`The restore of ${name} cannot continue: ${hindrance}`);
   if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);
@@ -233,7 +233,7 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
     configs.set('remote.storage.enable', 'true');
     notes.push('its records stay in the backup and are served as tiered storage; a pin protects them from pruning');
   }
-  const newIdReason = whyNewId(chosen, name, configs, target);
+  const newIdReason = reasonForNewId(chosen, name, configs, target);
   if (newIdReason !== null) notes.push(`it gets a new id, because ${newIdReason}`);
   for (const note of notes) facts.notes.push(`Topic ${name}: ${note}`);
   const highestEpoch = sources.reduce(
@@ -285,7 +285,12 @@ function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map
   return notes;
 }
 
-function whyNewId({ entry, manifest }: ChosenTopic, name: string, configs: Map<string, string>, target: TargetCluster) {
+function reasonForNewId(
+  { entry, manifest }: ChosenTopic,
+  name: string,
+  configs: Map<string, string>,
+  target: TargetCluster,
+) {
   if (name !== entry.name) return 'the old one belongs to the old name';
   if (manifest.clusterId === target.clusterId || [...target.topics.values()].includes('')) {
     return 'the cluster is not new, and may still have replicas or state of a topic with the old one';
@@ -312,7 +317,7 @@ export function contentsOf({ partitions, timeMs }: PlannedTopic): Contents & { r
 
 async function guardRetention(client: Client, topic: PlannedTopic, options: RestoreOptions, notes: string[]) {
   const effective = await effectiveConfigs(client, topic);
-  for (const { key, value, text } of threats(effective, contentsOf(topic), Date.now())) {
+  for (const { key, value, text } of retentionRisks(effective, contentsOf(topic), Date.now())) {
     if (options.keepRetention) notes.push(`Topic ${topic.name}: ${text}, so retention will soon delete records`);
     else {
       topic.configs.set(key, value);

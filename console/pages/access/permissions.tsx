@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { aclResource, constantOf, operationsOn } from '../../../engine/security/acl-codes.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask, restRoot } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -56,7 +56,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
           {what} {warningToDelete(rule, known!)}
         </p>
       );
-      if (!(await agreed({ title: 'Delete this ACL?', action: 'Delete it', children }))) return;
+      if (!(await confirmAction({ title: 'Delete this ACL?', action: 'Delete it', children }))) return;
       await needing('Alter', ask(`${await restRoot()}/acls?${new URLSearchParams({ ...rule })}`, 'DELETE'));
       deleted();
     });
@@ -118,7 +118,7 @@ function NewRule({ added }: { readonly added: () => void }) {
       // ACLs may have been added since the page was loaded.
       const warning = warningToAdd(rule, await load());
       const request = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
-      if (warning !== '' && !(await agreed(request))) return;
+      if (warning !== '' && !(await confirmAction(request))) return;
       await needing('Alter', ask(`${await restRoot()}/acls`, 'POST', rule));
       form.reset();
       setResource('TOPIC');

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -67,7 +67,8 @@ export function Quotas() {
   const remove = ({ entity, limits }: Quota) =>
     run(async () => {
       const children = <p>{entityText(entity)}</p>;
-      if (!(await agreed({ title: 'Remove all limits of this quota?', action: 'Remove them', children }))) return;
+      if (!(await confirmAction({ title: 'Remove all limits of this quota?', action: 'Remove them', children })))
+        return;
       await save(entity, Object.fromEntries(Object.keys(limits).map((key) => [key, null])));
       saved();
     });

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -30,7 +30,7 @@ export function Users() {
   const remove = (name: string) =>
     run(async () => {
       const children = <p>Clients will no longer be able to authenticate as this user.</p>;
-      if (!(await agreed({ title: `Delete the user ${name}?`, action: 'Delete the user', children }))) return;
+      if (!(await confirmAction({ title: `Delete the user ${name}?`, action: 'Delete the user', children }))) return;
       await needing('Alter', ask(`${path}?${new URLSearchParams({ name })}`, 'DELETE'));
       saved(`The user ${name} was deleted.`);
     });

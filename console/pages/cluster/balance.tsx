@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction } from '../../data.ts';
@@ -56,7 +56,7 @@ function Planner({ operation }: { readonly operation: Operation }) {
           this preview.
         </p>
       );
-      if (await agreed({ title: 'Balance the cluster?', action: 'Balance it', children }))
+      if (await confirmAction({ title: 'Balance the cluster?', action: 'Balance it', children }))
         await operation.start('/console/api/balance', 'POST', planned!.flags);
     });
   const plan = planned?.plan;

@@ -1,6 +1,6 @@
 import { useRef } from 'preact/hooks';
 import { path } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -133,13 +133,13 @@ async function drain(id: number, flags: ReturnType<typeof moveFlags>, operation:
       <PlannedLoads plan={plan} />
     </>
   );
-  if (await agreed({ title: `Drain broker ${id}?`, action: 'Drain it', children }))
+  if (await confirmAction({ title: `Drain broker ${id}?`, action: 'Drain it', children }))
     await operation.start(path`/console/api/brokers/${id}/drain`, 'POST', flags);
 }
 
 async function refill(id: number, flags: ReturnType<typeof moveFlags>, operation: Operation): Promise<void> {
   const children = <p>The broker is uncordoned, and the whole cluster is balanced.</p>;
-  if (await agreed({ title: `Refill broker ${id}?`, action: 'Refill it', children }))
+  if (await confirmAction({ title: `Refill broker ${id}?`, action: 'Refill it', children }))
     await operation.start(path`/console/api/brokers/${id}/fill`, 'POST', flags);
 }
 

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -41,12 +41,12 @@ export function ElectionsPage() {
   );
 }
 
-function agreedToElect(chosen: readonly Candidate[], isUnclean: boolean): Promise<boolean> {
+function confirmElection(chosen: readonly Candidate[], isUnclean: boolean): Promise<boolean> {
   const which = chosen.length === 1 ? nameOf(chosen[0]!) : countOf(chosen.length, 'partition');
   const text = isUnclean
     ? 'An out-of-sync replica becomes the leader. Any records that it lacks are permanently lost, even acknowledged ones. If an in-sync replica can be recovered, wait for it instead.'
     : 'Clients switch to the new leaders within moments, and no record is lost.';
-  return agreed({
+  return confirmAction({
     title: isUnclean ? `Force an unclean election for ${which}?` : `Elect the preferred leader of ${which}?`,
     action: isUnclean ? 'Elect and accept the loss' : 'Elect',
     children: <p class={isUnclean ? 'problem' : ''}>{text}</p>,
@@ -61,7 +61,7 @@ function Candidates() {
   const elect = (chosen: readonly Candidate[], isUnclean = false) =>
     run(async () => {
       setDone('');
-      if (!(await agreedToElect(chosen, isUnclean))) return;
+      if (!(await confirmElection(chosen, isUnclean))) return;
       const partitions = chosen.map(({ topic, partition }) => ({ topic, partition }));
       const { elected, failed } = await ask<Outcome>(address, 'POST', {
         type: isUnclean ? 'UNCLEAN' : 'PREFERRED',

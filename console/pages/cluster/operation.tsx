@@ -1,6 +1,6 @@
 /** Shared components for pages that start an operation under the cluster's lease. */
 import type { ComponentChildren } from 'preact';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes, ReadOnly } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -73,7 +73,7 @@ function RunCard({ run }: { readonly run: Run }) {
           cordon remain.
         </p>
       );
-      if (await agreed({ title: `Stop the operation “${title}”?`, action: 'Stop it', children }))
+      if (await confirmAction({ title: `Stop the operation “${title}”?`, action: 'Stop it', children }))
         await ask(`/console/api/operation?id=${id}`, 'DELETE');
     });
   return (

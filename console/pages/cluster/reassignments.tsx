@@ -1,5 +1,5 @@
 import { path } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -66,7 +66,13 @@ function Ongoing({ operation }: { readonly operation: Operation }) {
           <code>kafka-reassign-partitions.sh</code> has set stays until you run that with <code>--verify</code>.
         </p>
       );
-      if (await agreed({ title: `Cancel the reassignment of ${topic}-${partition}?`, action: 'Revert it', children }))
+      if (
+        await confirmAction({
+          title: `Cancel the reassignment of ${topic}-${partition}?`,
+          action: 'Revert it',
+          children,
+        })
+      )
         await operation.start(`${address}?${new URLSearchParams({ topic, partition: String(partition) })}`, 'DELETE');
     });
   const rowOf = (each: Reassignment) => [
@@ -149,7 +155,8 @@ function NewReplicas({ topic, operation }: { readonly topic: string; readonly op
           </ul>
         </>
       );
-      if (!(await agreed({ title: `Reassign replicas of ${topic}?`, action: 'Reassign them', children }))) return;
+      if (!(await confirmAction({ title: `Reassign replicas of ${topic}?`, action: 'Reassign them', children })))
+        return;
       await operation.start(address, 'POST', body);
       form.reset();
     }),

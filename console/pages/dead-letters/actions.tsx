@@ -1,14 +1,14 @@
 /** Actions on dead letters. Each asks for confirmation, and resolves to an outcome message, if any. */
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { countOf } from '../../texts.ts';
-import { type Letter, lettersAddress, type Spot } from './letter.tsx';
+import { type Letter, type LetterPosition, lettersAddress } from './letter.tsx';
 
 interface Replayed {
   readonly replayed: number;
   readonly alreadyReplayed: number;
   readonly gone: readonly unknown[];
-  readonly skipped: readonly (Spot & { readonly reason: string })[];
+  readonly skipped: readonly (LetterPosition & { readonly reason: string })[];
   readonly targets: readonly { readonly topic: string; readonly count: number }[];
 }
 
@@ -40,7 +40,7 @@ async function replay(topic: string, which: object): Promise<string> {
 export async function sendOne(topic: string, letter: Letter): Promise<string> {
   const { partition, offset, retryTopic, source, replayedMs } = letter;
   const again = replayedMs !== null;
-  const isAgreed = await agreed({
+  const isAgreed = await confirmAction({
     title: again ? 'Replay this record again?' : 'Replay this record?',
     action: 'Replay it',
     children: (
@@ -59,7 +59,7 @@ export async function sendAll(topic: string, group: string): Promise<string> {
   const which = group === '' ? {} : { group };
   const plan = await askReplay(topic, { ...which, dryRun: true });
   const targets = plan.targets.map((each) => `${each.topic} (${countOf(each.count, 'record')})`);
-  const isAgreed = await agreed({
+  const isAgreed = await confirmAction({
     title: `Replay all dead letters ${group === '' ? '' : `of ${group} `}in ${topic}?`,
     action: 'Replay them',
     children: (
@@ -78,7 +78,7 @@ export async function sendAll(topic: string, group: string): Promise<string> {
 }
 
 export async function purge(topic: string, onlyReplayed: boolean): Promise<string> {
-  const isAgreed = await agreed({
+  const isAgreed = await confirmAction({
     title: `Delete ${onlyReplayed ? 'the replayed dead letters' : 'all dead letters'} in ${topic}?`,
     action: 'Delete them',
     children: (

@@ -6,15 +6,15 @@ import { Loading, Problem } from '../../parts.tsx';
 import type { Message } from '../messages/message.ts';
 import { Headers, Payload } from '../messages/shown.tsx';
 
-export interface Spot {
+export interface LetterPosition {
   readonly partition: number;
   readonly offset: number;
 }
 
 /** A field is null if the dead letter lacks that information. */
-export interface Letter extends Spot {
+export interface Letter extends LetterPosition {
   readonly timestampMs: number;
-  readonly source: (Spot & { readonly topic: string }) | null;
+  readonly source: (LetterPosition & { readonly topic: string }) | null;
   readonly group: string | null;
   readonly deliveryCount: number | null;
   readonly message: string | null;

@@ -7,17 +7,17 @@ import { useDenialsOn } from '../../page-access.tsx';
 import { Card, Done, NameLink, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { purge, sendAll, sendOne } from './actions.tsx';
-import { FailedRecord, type Letter, lettersAddress, type Spot } from './letter.tsx';
+import { FailedRecord, type Letter, type LetterPosition, lettersAddress } from './letter.tsx';
 
 interface Letters {
   readonly letters: readonly Letter[];
-  readonly next: Spot | null;
+  readonly next: LetterPosition | null;
 }
 
 /** Creates the button for an action. */
 type ButtonFor = (text: string, action: () => Promise<string>, kind?: string) => preact.JSX.Element;
 
-const first: Spot = { partition: 0, offset: 0 };
+const first: LetterPosition = { partition: 0, offset: 0 };
 /** Every replay writes with this transactional ID, and to this topic. */
 const replayId = 'millrace-dlq-replay';
 const replaysTopic = '_millrace_replays';

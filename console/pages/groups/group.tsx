@@ -1,5 +1,5 @@
 import { groupAddress, path } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -174,7 +174,7 @@ function DeleteGroup({ name, group: { lags, members } }: { readonly name: string
   const remove = () =>
     run(async () => {
       const topics = new Set(lags.map(({ topic }) => topic));
-      const isAgreed = await agreed({
+      const isAgreed = await confirmAction({
         title: `Delete the group ${name}?`,
         action: 'Delete the group',
         children: (

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { groupAddress } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
@@ -39,7 +39,7 @@ export function MoveOffsets({ group, topics, hasMembers, moved }: MoveProps) {
       );
       if (plan.length === 0) throw new Error('The group is already at these offsets.');
       if (
-        !(await agreed({
+        !(await confirmAction({
           title: `Reset offsets of ${group} in ${topic}?`,
           action: 'Reset them',
           children: <Plan plan={plan} />,

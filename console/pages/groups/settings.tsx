@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { groupAddress } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
@@ -58,7 +58,7 @@ function QueueForm({ group, saved }: { readonly group: string; readonly saved: (
           {deadLetterKey in configs && <p class="soft">The dead-letter topic is created if it does not exist.</p>}
         </>
       );
-      if (!(await agreed({ title: `Configure the queue ${group}?`, action: 'Configure it', children }))) return;
+      if (!(await confirmAction({ title: `Configure the queue ${group}?`, action: 'Configure it', children }))) return;
       await ask(groupAddress(group, '/queue'), 'PUT', { configs });
       form.reset();
       setDone(`The queue is configured. Share consumers with group.id=${group} use these settings.`);

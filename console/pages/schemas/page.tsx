@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { path, pathName, subjectPath } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask } from '../../api.ts';
 import { Changes } from '../../caller.tsx';
 import { Code } from '../../code.tsx';
@@ -8,7 +8,7 @@ import { useAction, useData } from '../../data.ts';
 import { Card, Loading, Problem } from '../../parts.tsx';
 import { countOf } from '../../texts.ts';
 import { Register } from './register.tsx';
-import { laidOut, type Schema } from './schema.ts';
+import { formatSchema, type Schema } from './schema.ts';
 
 /** All versions of a subject, newest first. */
 export function SchemaPage({ subject }: { readonly subject: string }) {
@@ -52,7 +52,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
   const remove = (title: string, route: string) =>
     run(async () => {
       const children = <p>Records that were written with it can still be read.</p>;
-      if (!(await agreed({ title, children, action: 'Delete' }))) return;
+      if (!(await confirmAction({ title, children, action: 'Delete' }))) return;
       await ask(`${subjectPath(subject)}${route}`, 'DELETE');
       if (versions.length === 1 || route === '') location.hash = '#/schemas';
       else deleted();
@@ -89,7 +89,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
         </Changes>
       </div>
       {before !== undefined && <p class="soft">Compared with version {before.version}:</p>}
-      <Code key={version} before={before && laidOut(before)} text={laidOut(shown)} />
+      <Code key={version} before={before && formatSchema(before)} text={formatSchema(shown)} />
     </Card>
   );
 }

@@ -3,7 +3,7 @@ import { ask } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Problem } from '../../parts.tsx';
-import { laidOut, type Schema } from './schema.ts';
+import { formatSchema, type Schema } from './schema.ts';
 
 interface RegisterProps {
   readonly subject?: string;
@@ -45,7 +45,7 @@ export function Register({ subject, schema, registered }: RegisterProps) {
         </div>
         <label>
           Schema
-          <textarea name="schema" required defaultValue={schema === undefined ? '' : laidOut(schema)} />
+          <textarea name="schema" required defaultValue={schema === undefined ? '' : formatSchema(schema)} />
         </label>
         <p>
           <button type="submit" class="main" disabled={isBusy}>

@@ -10,7 +10,7 @@ export interface Schema {
 }
 
 /** Pretty-prints a schema. Protobuf schemas are already formatted. */
-export function laidOut({ schema }: Schema): string {
+export function formatSchema({ schema }: Schema): string {
   try {
     return writeJson(readJson(schema), 2);
   } catch {

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../addresses.ts';
-import { agreed } from '../../agreement.tsx';
+import { confirmAction } from '../../agreement.tsx';
 import { ask, restRoot } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
@@ -31,7 +31,7 @@ export function Deletion({ topic }: { readonly topic: string }) {
       const plan = (await ask<readonly Planned[]>(`${address}?${wanted}`)).filter(({ from, to }) => to > from);
       if (plan.length === 0) throw new Error('There are no records before this point.');
       const all = plan.reduce((sum, { from, to }) => sum + to - from, 0);
-      const isAgreed = await agreed({
+      const isAgreed = await confirmAction({
         title: `Delete ${countOf(all, 'record')} of ${topic}?`,
         action: 'Delete them',
         children: (
@@ -50,7 +50,7 @@ export function Deletion({ topic }: { readonly topic: string }) {
   const deleteTopic = () =>
     run(async () => {
       const [partitions, readers] = await Promise.all([loadPartitions(topic), loadReaders(topic)]);
-      const isAgreed = await agreed({
+      const isAgreed = await confirmAction({
         title: `Delete ${topic}?`,
         action: 'Delete the topic',
         children: (

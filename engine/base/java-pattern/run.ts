@@ -30,7 +30,7 @@ export function run(
     if (step.op === 'end' && (!isWhole || trial.at === text.length)) {
       return [start, trial.at, ...trial.slots.slice(2, 2 * (groupCount + 1))];
     }
-    if (!trial.take(step) && !trial.goBack()) return null;
+    if (!trial.take(step) && !trial.backtrack()) return null;
   }
 }
 
@@ -104,7 +104,7 @@ class Trial {
   }
 
   /** Backtracks to the latest choice point. Returns false if there is none. */
-  goBack(): boolean {
+  backtrack(): boolean {
     while (this.trail.length > 0) {
       const value = this.trail.pop()!;
       const what = this.trail.pop()!;

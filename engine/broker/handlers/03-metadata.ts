@@ -46,7 +46,7 @@ export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services
     respond((lists) => describe(request, context, services, new Map(), lists));
     return;
   }
-  const creatable = divideNew(missing, context);
+  const creatable = splitByCreatePermission(missing, context);
   const reply = (errors: ReadonlyMap<string, number>): void =>
     respond((lists) => describe(request, context, services, new Map([...errors, ...creatable.refused]), lists));
   if (creatable.allowed.length === 0) reply(new Map());
@@ -54,7 +54,7 @@ export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services
 };
 
 /** Divides topics into those that the client may create, and the others. */
-function divideNew(
+function splitByCreatePermission(
   names: readonly string[],
   { access }: Request,
 ): { readonly allowed: readonly string[]; readonly refused: ReadonlyMap<string, number> } {

@@ -50,7 +50,8 @@ export const handleOffsetFetch: HandlerOf<'OffsetFetch'> = (request, context, se
         responses[index] = responseOf(response, asked[index]!, version, services);
       });
     },
-    () => respond(version >= severalSince ? { groups: responses } : inOldForm(responses[0]!, groups[0]!, version)),
+    () =>
+      respond(version >= severalSince ? { groups: responses } : toLegacyResponse(responses[0]!, groups[0]!, version)),
   );
 };
 
@@ -121,7 +122,7 @@ function noOffset(partitionIndex: number, code: number): Init<OffsetFetchRespons
 }
 
 /** Before version 2, a group-level error is repeated for each partition. */
-function inOldForm(
+function toLegacyResponse(
   response: Init<OffsetFetchResponseGroup>,
   group: OffsetFetchRequestGroup,
   version: number,

@@ -11,7 +11,7 @@ export const handleLeaveGroup: HandlerOf<'LeaveGroup'> = (request, context, serv
     services,
     context,
     request.groupId,
-    { api: 'leaveGroup', request: inOneForm(request, isOfOne) },
+    { api: 'leaveGroup', request: toBatchedRequest(request, isOfOne) },
     (code, reply) => {
       const response = reply ?? { errorCode: code };
       // In these versions the member's code is the code of the whole request.
@@ -21,7 +21,7 @@ export const handleLeaveGroup: HandlerOf<'LeaveGroup'> = (request, context, serv
   );
 };
 
-function inOneForm(request: LeaveGroupRequest, isOfOne: boolean): LeaveGroupRequest {
+function toBatchedRequest(request: LeaveGroupRequest, isOfOne: boolean): LeaveGroupRequest {
   if (!isOfOne) return request;
   const { memberId, unknownTaggedFields } = request;
   return { ...request, members: [{ memberId, groupInstanceId: null, reason: null, unknownTaggedFields }] };

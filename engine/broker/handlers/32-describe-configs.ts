@@ -95,12 +95,12 @@ export const handleDescribeConfigs: HandlerOf<'DescribeConfigs', ConfigSources> 
   // A config with its synonyms is as large as several partitions.
   const atOnce = limits.describedAtOnce / 4;
   respond((lists) => ({
-    results: lists.of(inParts(describeAll(request, context, services), atOnce, lookedThrough)),
+    results: lists.of(inParts(describeAll(request, context, services), atOnce, countScannedConfigs)),
   }));
 };
 
 /** How many settings were checked for a result. */
-function lookedThrough({ resourceType, configs }: Result): number {
+function countScannedConfigs({ resourceType, configs }: Result): number {
   return configs === undefined ? 1 : Math.max(configs.length, settings[resourceType ?? -1] ?? 0, 1);
 }
 
@@ -120,7 +120,7 @@ function* describeAll(request: DescribeConfigsRequest, context: Request, service
     }
     const configs = described.map((config) => entryOf(config, context.version));
     const result = { errorCode: errorCode.NONE, errorMessage: '', resourceType, resourceName, configs };
-    count += lookedThrough(result);
+    count += countScannedConfigs(result);
     yield result;
   }
 }

@@ -214,11 +214,11 @@ async function ownProblem(
   }
   const problem = validateBrokerConfigChange(state, wanted, !isOfAll);
   const keys = [...configs.map(({ name }) => name), ...(isIncremental ? [] : before.keys())];
-  if (problem !== null || isOfAll || checkStores === undefined || !keys.some(isOfTls)) return problem;
+  if (problem !== null || isOfAll || checkStores === undefined || !keys.some(isTlsKey)) return problem;
   return checkStores(resolveBroker(state.fixed, { ...state.dynamic, ofBroker: wanted }), keys);
 }
 
-function isOfTls(key: string): boolean {
+function isTlsKey(key: string): boolean {
   return key.includes('.ssl.');
 }
 

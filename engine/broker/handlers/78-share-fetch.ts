@@ -11,7 +11,7 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { DelayedShareFetch, type Gathered, lockedIn } from '../share/delayed-share-fetch.ts';
 import { openSession } from '../share/open-session.ts';
-import { endSession, giveBack, locateSharePartition } from '../share/share-owners.ts';
+import { endSession, locateSharePartition, releaseUndelivered } from '../share/share-owners.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -166,7 +166,7 @@ function holdUntilSent({ context, services }: Call, session: MemberSession, gath
   const locked = lockedIn(gathered);
   if (locked.length === 0) return;
   if (session.isOver) {
-    giveBack(services, session, locked);
+    releaseUndelivered(services, session, locked);
     gathered.clear();
     return;
   }
@@ -175,7 +175,7 @@ function holdUntilSent({ context, services }: Call, session: MemberSession, gath
     const index = session.unsent.indexOf(locked);
     if (index === -1) return;
     session.unsent.splice(index, 1);
-    if (hasFailed === true || context.exchange.isGone) giveBack(services, session, locked);
+    if (hasFailed === true || context.exchange.isGone) releaseUndelivered(services, session, locked);
   };
 }
 

@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { acquiredCount, type ShareDelivery, type ShareFetchParams } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
-import { giveBack, itemOf } from './share-owners.ts';
+import { itemOf, releaseUndelivered } from './share-owners.ts';
 import type { Locked, MemberSession, SessionPartition, SharePart, ShareRoutes } from './share-sessions.ts';
 
 export type Gathered = Map<SessionPartition, ShareDelivery>;
@@ -59,19 +59,19 @@ export class DelayedShareFetch {
   begin(): void {
     this.session.stopFetch?.();
     this.session.stopFetch = () => this.finish();
-    if (this.parts.length === 1) this.waitAtAll();
-    else this.askInTurn(0);
+    if (this.parts.length === 1) this.waitOnAllOwners();
+    else this.fetchSequentially(0);
   }
 
-  private askInTurn(index: number): void {
+  private fetchSequentially(index: number): void {
     const part = this.parts[index];
     if (part !== undefined && this.params.maxRecords > 0 && this.params.maxBytes > 0) {
-      this.ask(part, { ...this.params, waitMs: 0 }, () => this.askInTurn(index + 1));
+      this.ask(part, { ...this.params, waitMs: 0 }, () => this.fetchSequentially(index + 1));
     } else if (this.gathered.size > 0 || this.params.waitMs <= 0) this.finish();
-    else this.waitAtAll();
+    else this.waitOnAllOwners();
   }
 
-  private waitAtAll(): void {
+  private waitOnAllOwners(): void {
     let left = this.parts.length;
     const onResponse = (): void => {
       left -= 1;
@@ -111,7 +111,7 @@ export class DelayedShareFetch {
         const into = this.isOver ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
         if (this.isOver) {
-          giveBack(this.services, this.session, lockedIn(into));
+          releaseUndelivered(this.services, this.session, lockedIn(into));
           return;
         }
         for (const delivery of deliveries) this.subtract(delivery);

@@ -1,7 +1,7 @@
 import { countdown } from '../../base/countdown.ts';
 import type { Peer } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { endSession, giveBack } from './share-owners.ts';
+import { endSession, releaseUndelivered } from './share-owners.ts';
 import type { MemberSession, SessionPartition } from './share-sessions.ts';
 
 const sessionsOfPeers = new WeakMap<Peer, Set<MemberSession>>();
@@ -75,7 +75,7 @@ function sessionsOf(peer: Peer, services: BrokerServices): Set<MemberSession> {
     for (const session of [...sessions]) {
       services.shares.countEviction();
       session.stopFetch?.();
-      giveBack(services, session, session.unsent.splice(0).flat());
+      releaseUndelivered(services, session, session.unsent.splice(0).flat());
       endSession(services, session);
     }
   };

@@ -69,7 +69,7 @@ function stillLed<About extends PartitionById>(services: BrokerServices, all: It
 const ignoreResult = (): void => {};
 
 /** Releases records that never reached their member. */
-export function giveBack(
+export function releaseUndelivered(
   services: BrokerServices,
   { groupId, memberId }: MemberSession,
   locked: readonly Locked[],

@@ -10,7 +10,7 @@ import { pause } from '../stopping.ts';
 import { compress, type DataKey, encrypt, encryptionOverheadBytes, newDataKey } from './chunk-codec.ts';
 import { maxChunkCount } from './chunk-sizes.ts';
 import type { KeyRing } from './key-ring.ts';
-import { encodeManifest, type IndexPlace, type Manifest } from './manifest.ts';
+import { encodeManifest, type IndexLocation, type Manifest } from './manifest.ts';
 
 export const customFieldNames = ['REMOTE_SIZE', 'OBJECT_PREFIX', 'OBJECT_KEY'] as const;
 
@@ -128,7 +128,7 @@ function joinIndexes(
   dataKey: DataKey | null,
 ): { bytes: Uint8Array; indexes: Manifest['indexes'] } {
   const pieces: Uint8Array[] = [];
-  const add = (kind: IndexKind): IndexPlace | null => {
+  const add = (kind: IndexKind): IndexLocation | null => {
     const bytes = content[kind];
     if (bytes === null) return null;
     const position = sizeOf(pieces);

@@ -8,12 +8,12 @@ export interface Manifest {
   readonly logBytes: number;
   /** The stored chunk sizes: either a list, or one fixed size plus the size of the last chunk. */
   readonly stored: readonly number[] | { readonly eachBytes: number; readonly lastBytes: number };
-  readonly indexes: Readonly<Record<IndexKind, IndexPlace | null>>;
+  readonly indexes: Readonly<Record<IndexKind, IndexLocation | null>>;
   readonly isCompressed: boolean;
   readonly encryption: { readonly dataKey: string; readonly aad: string } | null;
 }
 
-export interface IndexPlace {
+export interface IndexLocation {
   readonly position: number;
   readonly size: number;
 }

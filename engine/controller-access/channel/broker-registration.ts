@@ -212,7 +212,7 @@ export class BrokerRegistration {
     this.#left = done;
     this.#silenceMs = silenceMs;
     this.#leaveEndMs = this.#options.clock.monotonicMs() + longestLeaveMs;
-    this.#limitSilence();
+    this.#resetShutdownTimeout();
     if (!this.#asking) this.#heartbeatIn(0);
   }
 
@@ -222,7 +222,7 @@ export class BrokerRegistration {
     this.#timer = null;
   }
 
-  #limitSilence(): void {
+  #resetShutdownTimeout(): void {
     this.#leaveLimit?.cancel();
     const { clock } = this.#options;
     const leftMs = Math.max(0, this.#leaveEndMs - clock.monotonicMs());
@@ -354,7 +354,7 @@ export class BrokerRegistration {
     }
     this.#contact.onResponse();
     if (this.#phase === 'leaving') {
-      this.#limitSilence();
+      this.#resetShutdownTimeout();
       if (response.shouldShutDown) this.#finish();
       else this.#heartbeatIn(eagerIntervalMs);
       return;
@@ -365,13 +365,13 @@ export class BrokerRegistration {
     }
     // Changes since the last heartbeat are sent at once.
     const isAwaited = response.isFenced === this.#isReady && !this.#reportedStuck;
-    if (this.#hasNews()) this.#heartbeatIn(0);
+    if (this.#hasUnreportedChanges()) this.#heartbeatIn(0);
     else if (isAwaited) this.#heartbeatIn(Math.min(eagerIntervalMs, heartbeatIntervalMs));
     else if (this.#reportedSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
     else this.#heartbeatIn(heartbeatIntervalMs);
   }
 
-  #hasNews(): boolean {
+  #hasUnreportedChanges(): boolean {
     if (this.#hasNewCondition) return true;
     const hasFailures = this.#options.offlineLogDirs().length > this.#reportedOffline;
     return this.#isReady !== this.#reportedReady || hasFailures || this.#hasNewCordons() || this.#hasNewSilence();

@@ -6,7 +6,7 @@ import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';
-import { envelopeVersion, openEnvelopeResponse, type PassedOn, sealEnvelope } from './envelope.ts';
+import { envelopeVersion, type ForwardedRequest, openEnvelopeResponse, sealEnvelope } from './envelope.ts';
 
 /** The in-process controller, called as if through its listener. */
 export interface OwnController {
@@ -40,14 +40,15 @@ export function brokerRequest(own: OwnController, request: BrokerRequest): Chann
     askOwn: (respond) => {
       own.handle(key, maxVersion, request.encode(maxVersion), context, (body) => respond(maxVersion, body));
     },
-    isMisdirected: (version, body, isOwn) => (!isOwn || !own.isActive()) && saysNotController(response, version, body),
+    isMisdirected: (version, body, isOwn) =>
+      (!isOwn || !own.isActive()) && isNotControllerResponse(response, version, body),
   };
 }
 
 /** Forwards a client's request, in an Envelope if the controller is remote. `done` gets the unwrapped response. */
 export function clientRequest(
   own: OwnController,
-  request: PassedOn & { readonly context: RequestContext },
+  request: ForwardedRequest & { readonly context: RequestContext },
   response: MessageCodec,
   timeoutMs: number,
   done: (outcome: ChannelOutcome | { readonly kind: 'failed'; readonly errorCode: number }) => void,
@@ -62,7 +63,7 @@ export function clientRequest(
     encode: () => sealEnvelope(request),
     askOwn: (respond) => own.handle(key, version, body, request.context, (response) => respond(version, response)),
     isMisdirected: (_version, result, isOwn) => {
-      if (isOwn) return !own.isActive() && saysNotController(response, version, result);
+      if (isOwn) return !own.isActive() && isNotControllerResponse(response, version, result);
       return openEnvelopeResponse(result, key, version).errorCode === errorCode.NOT_CONTROLLER;
     },
     done: (outcome) => {
@@ -81,7 +82,7 @@ export function clientRequest(
  * Whether a response says that its sender is not the active controller. The quorum's own error code counts too, for
  * requests that Raft handles.
  */
-export function saysNotController(response: MessageCodec, version: number, body: Uint8Array): boolean {
+export function isNotControllerResponse(response: MessageCodec, version: number, body: Uint8Array): boolean {
   const result = nullIfMalformed(() => response.decode(new Reader(body), version));
   // A malformed response goes to the client as it is.
   return result !== null && hasErrorCode(result, errorCode.NOT_CONTROLLER);

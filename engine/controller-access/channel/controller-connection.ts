@@ -2,8 +2,8 @@ import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import type { RequestSender } from '../../base/request-sender.ts';
 import {
   askApiVersions,
+  highestCommonVersion,
   namedSoftwareVersion,
-  newestOfBoth,
   type ServedRanges,
   servedRanges,
 } from '../../rpc/api-versions.ts';
@@ -35,7 +35,7 @@ export class ControllerConnection {
 
   /** The newest version of an API that both ends know; -1 if there is none. */
   versionOf(key: number, minVersion: number, maxVersion: number): number {
-    return newestOfBoth(this.#ranges?.get(key), { min: minVersion, max: maxVersion });
+    return highestCommonVersion(this.#ranges?.get(key), { min: minVersion, max: maxVersion });
   }
 
   /** Sends ApiVersions to the controller. `done` gets false on failure. */

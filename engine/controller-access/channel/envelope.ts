@@ -19,7 +19,7 @@ import type { Principal } from '../../security/principal.ts';
 export const envelopeVersion = 0;
 
 /** A client's request that a broker forwards (KIP-590). */
-export interface PassedOn {
+export interface ForwardedRequest {
   readonly apiKey: number;
   readonly version: number;
   readonly clientId: string | null;
@@ -33,7 +33,7 @@ const principalVersion = 0;
 const loopback = Uint8Array.of(127, 0, 0, 1);
 
 /** The body of an Envelope around a request. */
-export function sealEnvelope({ apiKey, version, clientId, identity, body }: PassedOn): Uint8Array {
+export function sealEnvelope({ apiKey, version, clientId, identity, body }: ForwardedRequest): Uint8Array {
   const inner = new Writer();
   const told = clientId !== null && isWritable(clientId) ? clientId : null;
   const header = { requestApiKey: apiKey, requestApiVersion: version, correlationId, clientId: told };

@@ -15,7 +15,7 @@ import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { type ForwardMessage, ownOrigin } from '../../threads/messages.ts';
-import { brokerRequest, clientRequest, type OwnController, saysNotController } from './channel-requests.ts';
+import { brokerRequest, clientRequest, isNotControllerResponse, type OwnController } from './channel-requests.ts';
 import type { ChannelOutcome, ControllerChannel } from './controller-channel.ts';
 import { leaderHighWatermark } from './leader-high-watermark.ts';
 
@@ -159,18 +159,18 @@ export class ToController {
     const { own } = this.#options;
     const context = message.isForClient === true ? this.#options.context : { identity, clientId };
     if (!own.isActive()) {
-      this.#passOn(row, message, context, response, onResponse);
+      this.#forwardInEnvelope(row, message, context, response, onResponse);
       return;
     }
     own.handle(row.key, version, body, context, (result) => {
       // The controller may have lost its leadership before it decided.
-      const isElsewhere = result !== null && !own.isActive() && saysNotController(response, version, result);
-      if (isElsewhere) this.#passOn(row, message, context, response, onResponse);
+      const isElsewhere = result !== null && !own.isActive() && isNotControllerResponse(response, version, result);
+      if (isElsewhere) this.#forwardInEnvelope(row, message, context, response, onResponse);
       else onResponse(result);
     });
   }
 
-  #passOn(
+  #forwardInEnvelope(
     row: ApiRow,
     message: ForwardMessage,
     context: RequestContext,
@@ -181,7 +181,7 @@ export class ToController {
     const done: Parameters<typeof clientRequest>[4] = (outcome) => {
       if (outcome.kind !== 'response') this.#refuse(row, message, response, outcome, onResponse);
       else if (outcome.isOwn || lookups.has(row.key)) onResponse(outcome.body);
-      else this.#whenSeenHere(outcome.body, onResponse);
+      else this.#whenAppliedLocally(outcome.body, onResponse);
     };
     const { version, body, isForClient } = message;
     if (isForClient !== true) {
@@ -196,7 +196,7 @@ export class ToController {
    * Delays the response until this broker has applied what the leader had committed, so that the client sees its own
    * changes.
    */
-  #whenSeenHere(body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
+  #whenAppliedLocally(body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
     const { forwarding, own, failed } = this.#options;
     const seen = (highWatermark: Offset | null): void => {
       if (highWatermark === null || highWatermark - 1 <= this.#publishedOffset) onResponse(body);

@@ -100,7 +100,7 @@ function serve(
   };
   const onResponse = async (reply: Uint8Array): Promise<void> => {
     // The response may cover very many partitions, so decode it only if necessary.
-    const isMisdirected = !controller.isActive && saysNotController(await row.api.loadResponse(), request, reply);
+    const isMisdirected = !controller.isActive && isNotControllerResponse(await row.api.loadResponse(), request, reply);
     respond(envelope, isMisdirected ? errorCode.NOT_CONTROLLER : errorCode.NONE, isMisdirected ? null : reply);
   };
   exchange.onResponse = (reply) => {
@@ -117,7 +117,7 @@ function respond(envelope: Request, code: number, responseData: Uint8Array | nul
   });
 }
 
-function saysNotController(codec: MessageCodec, request: Request, reply: Uint8Array): boolean {
+function isNotControllerResponse(codec: MessageCodec, request: Request, reply: Uint8Array): boolean {
   // This reply has no four-byte size prefix.
   const reader = new Reader(reply, request.replyHeaderBytes - 4);
   return hasErrorCode(codec.decode(reader, request.version), errorCode.NOT_CONTROLLER);

@@ -92,13 +92,13 @@ function requestedPartitions(context: DecisionContext, topics: readonly Creatabl
   return sum;
 }
 
-interface Made {
+interface TopicCreation {
   readonly records: readonly MetadataRecord[];
   readonly result: Result;
 }
 
 /** The checks are in Kafka's order, so that a request with several errors gets the same one as from Kafka. */
-function createTopic(context: DecisionContext, topic: CreatableTopic, topicCount: number): Made | ApiError {
+function createTopic(context: DecisionContext, topic: CreatableTopic, topicCount: number): TopicCreation | ApiError {
   const named = nameError(context, topic.name);
   if (named !== null) return named;
   const configs = topicConfigRecords(context, topic);

@@ -98,7 +98,7 @@ function addPartitions(
     return apiError(errorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
   if (added > room) return tooManyRecords;
-  const placed = place(context, topic, wanted, added);
+  const placed = assignReplicas(context, topic, wanted, added);
   if (isError(placed)) return placed;
   if (context.mutations?.take(placed.length) === false) return tooManyMutations;
   const version = partitionRecordVersion(context.image.featureLevel(metadataVersionFeature));
@@ -109,7 +109,7 @@ function addPartitions(
   });
 }
 
-function place(
+function assignReplicas(
   context: DecisionContext,
   topic: TopicState,
   wanted: CreatePartitionsTopic,

@@ -14,7 +14,7 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { isReservedDirectoryId } from '../../protocol/uuid.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
-import { brokerLeaves, brokerWasUnclean } from '../leadership.ts';
+import { handleBrokerUnavailable, handleUncleanShutdown } from '../leadership.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
 type Response = Init<BrokerRegistrationResponse>;
@@ -34,8 +34,8 @@ export function registerBroker(context: DecisionContext, request: BrokerRegistra
   }
   const epoch = context.nextOffset;
   const changer = new PartitionChanger(context);
-  if (isCleanRestart(context, request)) brokerLeaves(changer, brokerId, request.logDirs);
-  else brokerWasUnclean(changer, brokerId);
+  if (isCleanRestart(context, request)) handleBrokerUnavailable(changer, brokerId, request.logDirs);
+  else handleUncleanShutdown(changer, brokerId);
   if (!changer.hasRoom()) {
     // The broker's retry triggers the next part.
     const response = { throttleTimeMs: 0, errorCode: errorCode.REQUEST_TIMED_OUT, brokerEpoch: -1n };

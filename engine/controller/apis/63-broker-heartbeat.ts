@@ -11,7 +11,12 @@ import { beginControlledShutdown, fenceBroker, registrationChange, unfenceBroker
 import type { BrokerContact } from '../broker-sessions.ts';
 import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
 import { areOtherDisksResponsive } from '../impaired-replicas.ts';
-import { brokerLeaves, directoriesLeave, hasLeaderships, isLargeClusterStopped } from '../leadership.ts';
+import {
+  handleBrokerUnavailable,
+  handleDirectoriesOffline,
+  hasLeaderships,
+  isLargeClusterStopped,
+} from '../leadership.ts';
 import { controllerLimits } from '../limits.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 
@@ -41,7 +46,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     broker.inControlledShutdown &&
     isLargeClusterStopped(context, broker.id)
   ) {
-    return letGo(broker, request, caughtUp);
+    return allowImmediateShutdown(broker, request, caughtUp);
   }
   changeDirectories(changer, broker, request);
   const contact: BrokerContact = {
@@ -74,7 +79,11 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
  * No broker is left to take over, so moving the leaderships would only delay the shutdown. The broker stays unfenced
  * until its session ends or it registers again, as if the controllers had stopped first.
  */
-function letGo({ id, epoch }: BrokerState, request: BrokerHeartbeatRequest, isCaughtUp: boolean): Decision<Response> {
+function allowImmediateShutdown(
+  { id, epoch }: BrokerState,
+  request: BrokerHeartbeatRequest,
+  isCaughtUp: boolean,
+): Decision<Response> {
   const metadataOffset = Number(request.currentMetadataOffset);
   return {
     ...respond({ throttleTimeMs: 0, errorCode: 0, isCaughtUp, isFenced: true, shouldShutDown: true }),
@@ -138,7 +147,7 @@ function changeMode(changer: PartitionChanger, broker: BrokerState, mode: Broker
   if (mode === modeOf(broker)) {
     // The broker may still lead partitions if the last decision was partial or the controller has failed over.
     const isBegun = mode === 'controlled-shutdown' && changer.context.sessions.shutdownOffset(broker.id) === -1;
-    if (isBegun) brokerLeaves(changer, broker.id);
+    if (isBegun) handleBrokerUnavailable(changer, broker.id);
     return;
   }
   if (mode === 'unfenced') unfenceBroker(changer, broker);
@@ -152,7 +161,7 @@ function changeDirectories(changer: PartitionChanger, broker: BrokerState, reque
   if (!hasDirectoryAssignment(metadataVersion)) return;
   const offline = new Set(request.offlineLogDirs).intersection(new Set(broker.logDirs));
   if (offline.size > 0 && offline.size < broker.logDirs.length) {
-    directoriesLeave(changer, broker.id, offline);
+    handleDirectoriesOffline(changer, broker.id, offline);
     const logDirs = broker.logDirs.filter((dir) => !offline.has(dir));
     if (changer.hasRoom()) changer.records.push(registrationChange(broker, { logDirs }, 2));
   }

@@ -8,7 +8,7 @@ import type { AssignReplicasToDirsRequest } from '../../protocol/generated/assig
 import type { AssignReplicasToDirsResponse } from '../../protocol/generated/assign-replicas-to-dirs-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { currentBroker, type Decision, type DecisionContext, respond } from '../decision.ts';
-import { replicaLeaves } from '../leadership.ts';
+import { handleReplicaOffline } from '../leadership.ts';
 import { directoryOf } from '../partition-change.ts';
 import { PartitionChanger } from '../partition-changer.ts';
 import { hasOnlineDirectory } from '../placement.ts';
@@ -72,7 +72,7 @@ function leaveOffline(changer: PartitionChanger, broker: BrokerState, topics: re
     for (const { partitionIndex, errorCode } of partitions) {
       const partition = errorCode === 0 ? changer.partition(topicId, partitionIndex) : undefined;
       if (partition === undefined || hasOnlineDirectory(broker, directoryOf(partition, broker.id))) continue;
-      replicaLeaves(changer, broker.id, topicId, partitionIndex);
+      handleReplicaOffline(changer, broker.id, topicId, partitionIndex);
     }
   }
 }

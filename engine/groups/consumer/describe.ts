@@ -10,7 +10,7 @@ import type { GroupContext } from '../types.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { GroupTopics } from './group-topics.ts';
 import type { ConsumerMember } from './member.ts';
-import { listOwned, united } from './partition-sets.ts';
+import { listOwned, unionOf } from './partition-sets.ts';
 import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor, targetOf } from './targets.ts';
 
@@ -49,7 +49,7 @@ function describeMember(group: ConsumerGroup, member: ConsumerMember, topics: Gr
     subscribedTopicNames: member.topics,
     subscribedTopicRegex: member.pattern,
     // A member still owns partitions that are pending revocation.
-    assignment: { topicPartitions: named(listOwned(united(assigned, revoking)), topics) },
+    assignment: { topicPartitions: named(listOwned(unionOf(assigned, revoking)), topics) },
     targetAssignment: { topicPartitions: named(target, topics) },
     memberType: classic === null ? memberType.consumer : memberType.classic,
   };

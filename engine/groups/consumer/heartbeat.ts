@@ -38,7 +38,7 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
   if (isRejection(served)) return refuse(served);
   decide(context, served, {
     run: () => {
-      const reply = beat(context, served, call);
+      const reply = processHeartbeat(context, served, call);
       if (isRejection(reply)) {
         refuse(reply);
         return null;
@@ -49,14 +49,14 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
   });
 }
 
-function beat(
+function processHeartbeat(
   context: GroupContext,
   served: ServedGroup,
   { request, caller, patternFault }: ConsumerHeartbeatCall,
 ): Init<ConsumerGroupHeartbeatResponse> | Rejection {
   const { group } = served;
   const { memberEpoch } = request;
-  const refused = beginGroup(context, served) ?? fullness(context, served, request);
+  const refused = beginGroup(context, served) ?? capacityError(context, served, request);
   if (refused !== null) return refused;
   const id = request.memberId === '' ? context.newMemberId() : request.memberId;
   const member = findMember(served, { ...request, memberId: id });
@@ -89,7 +89,7 @@ function beginGroup(context: GroupContext, served: ServedGroup): Rejection | nul
   return refused;
 }
 
-function fullness(
+function capacityError(
   { consumerConfig, usage }: GroupContext,
   { group }: ServedGroup,
   { memberId, instanceId }: ConsumerGroupHeartbeatRequest,

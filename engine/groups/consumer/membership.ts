@@ -27,7 +27,7 @@ export function findMember(served: ServedGroup, claim: Claim): ConsumerMember | 
   return epochError(known, claim) ?? known;
 }
 
-interface Roll<Member> {
+interface GroupMembers<Member> {
   readonly id: string;
   readonly members: ReadonlyMap<string, Member>;
   memberOfInstance(instanceId: string): Member | undefined;
@@ -35,7 +35,7 @@ interface Roll<Member> {
 
 /** Looks up the member with the claimed member ID and instance ID. */
 export function claimedMember<Member extends { readonly id: string }>(
-  { group }: { readonly group: Roll<Member> },
+  { group }: { readonly group: GroupMembers<Member> },
   memberId: string,
   instanceId: string | null,
 ): Member | Rejection {

@@ -24,7 +24,7 @@ export function consumerCommitError({ group }: ServedGroup, { request, version, 
   if (member === undefined) return errorCode.UNKNOWN_MEMBER_ID;
   const isClassic = member.classic !== null;
   if (!isClassic && producer === undefined && version < memberEpochSince) return errorCode.UNSUPPORTED_VERSION;
-  if (epoch === member.epoch || hadAll(member, request)) return 0;
+  if (epoch === member.epoch || ownedAllAtEpoch(member, request)) return 0;
   const isKnown = !isClassic && (producer === undefined || version >= memberEpochSinceInTransactions);
   return isKnown ? errorCode.STALE_MEMBER_EPOCH : errorCode.ILLEGAL_GENERATION;
 }
@@ -33,7 +33,10 @@ export function consumerCommitError({ group }: ServedGroup, { request, version, 
  * A member that has not heard of its new epoch yet may still commit for the partitions that it had in the old one
  * (KIP-1251).
  */
-function hadAll(member: ConsumerMember, { generationIdOrMemberEpoch: epoch, topics }: OffsetCommitRequest): boolean {
+function ownedAllAtEpoch(
+  member: ConsumerMember,
+  { generationIdOrMemberEpoch: epoch, topics }: OffsetCommitRequest,
+): boolean {
   if (epoch > member.epoch) return false;
   return topics.every(({ topicId, partitions }) => {
     const [assigned, revoking] = [member.assigned.get(topicId), member.revoking.get(topicId)];

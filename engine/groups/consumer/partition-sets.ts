@@ -51,7 +51,7 @@ export function holdsAny(owned: OwnedPartitions, listed: readonly TopicPartition
   });
 }
 
-export function united(a: OwnedPartitions, b: OwnedPartitions): OwnedPartitions {
+export function unionOf(a: OwnedPartitions, b: OwnedPartitions): OwnedPartitions {
   if (b.size === 0) return a;
   const all = new Map(a);
   for (const [topicId, partitions] of b) all.set(topicId, new Map([...(a.get(topicId) ?? []), ...partitions]));
@@ -59,11 +59,11 @@ export function united(a: OwnedPartitions, b: OwnedPartitions): OwnedPartitions 
 }
 
 export function assignmentOf(owned: OwnedPartitions): AssignedPartitions {
-  return new Map(Array.from(owned, ([topicId, partitions]) => [topicId, [...partitions.keys()].sort(rising)]));
+  return new Map(Array.from(owned, ([topicId, partitions]) => [topicId, [...partitions.keys()].sort(ascending)]));
 }
 
 export function listOwned(owned: OwnedPartitions): { topicId: string; partitions: readonly number[] }[] {
   return Array.from(assignmentOf(owned), ([topicId, partitions]) => ({ topicId, partitions }));
 }
 
-const rising = (a: number, b: number): number => a - b;
+const ascending = (a: number, b: number): number => a - b;

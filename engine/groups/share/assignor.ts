@@ -3,7 +3,7 @@ import type { AssignedPartitions } from '../consumer/assign/types.ts';
 /** The name used in `group.share.assignors` and ShareGroupDescribe. */
 export const assignorName = 'simple';
 
-export interface Sharer {
+export interface ShareSubscriber {
   readonly memberId: string;
   /** Topic ids. */
   readonly subscribed: readonly string[];
@@ -31,7 +31,7 @@ interface Place {
  * initialized partitions. Returns the target assignments by member id.
  */
 export function assignShares(
-  members: readonly Sharer[],
+  members: readonly ShareSubscriber[],
   assignable: AssignedPartitions,
 ): ReadonlyMap<string, AssignedPartitions> {
   const takers = members.map(({ assignment }): Assignee => ({ before: assignment, target: new Map() }));

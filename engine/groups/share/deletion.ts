@@ -26,13 +26,13 @@ export function writeDeleting(
   served: ServedShareGroup,
   ids: ReadonlySet<string>,
 ): TopicSet[] {
-  const doomed = [...ids].flatMap((topicId) => {
+  const toDelete = [...ids].flatMap((topicId) => {
     const topic = topics.find(topics.nameOf(topicId) ?? '');
     return topic === null ? [] : [{ topicId, topicName: topic.name, partitions: allPartitions(topic.partitions) }];
   });
   const left = without(served.group.head.partitions, ids);
-  served.record('partitions', { ...left, deleting: withPartitions(left.deleting, doomed) });
-  return doomed;
+  served.record('partitions', { ...left, deleting: withPartitions(left.deleting, toDelete) });
+  return toDelete;
 }
 
 function without(
@@ -64,9 +64,9 @@ export function deleteShareGroup(context: GroupContext, served: ServedShareGroup
         return null;
       }
       const { partitions } = group.head;
-      const doomed = partitions === noStatePartitions ? [] : writeDeleting(context, served, topicIdsOf(partitions));
+      const toDelete = partitions === noStatePartitions ? [] : writeDeleting(context, served, topicIdsOf(partitions));
       return () =>
-        changeStates(context, group.id, doomed, null, (failures) => {
+        changeStates(context, group.id, toDelete, null, (failures) => {
           const [failure] = failures.values().flatMap((ofTopic) => ofTopic.values());
           if (failure === undefined) deleteGroup();
           else done(failure.errorCode);

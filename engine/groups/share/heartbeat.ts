@@ -44,7 +44,12 @@ export function shareHeartbeat(context: GroupContext, call: ShareHeartbeatCall, 
       const refused = memberError(context, served, call.request);
       if (refused !== null) return respond(refused);
       const member = served.group.members.get(memberId) ?? newShareMember(memberId);
-      const { reply, committed } = (memberEpoch === leavingEpoch ? leave : beat)(context, served, member, call);
+      const { reply, committed } = (memberEpoch === leavingEpoch ? leave : processHeartbeat)(
+        context,
+        served,
+        member,
+        call,
+      );
       return () => {
         committed();
         respond(reply);
@@ -108,7 +113,7 @@ function leave(context: GroupContext, served: ServedShareGroup, member: ShareGro
   return { reply: { memberId: member.id, memberEpoch: leavingEpoch }, committed };
 }
 
-function beat(
+function processHeartbeat(
   context: GroupContext,
   served: ServedShareGroup,
   member: ShareGroupMember,

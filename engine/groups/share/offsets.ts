@@ -112,10 +112,14 @@ export function deleteShareOffsets(
       else if (partitions.initialized.has(id) || partitions.deleting.has(id)) ids.add(id);
       else refused.push({ topicName, ...unknown, errorMessage: 'There is no offset information to delete.' });
     }
-    const doomed = writeDeleting(context, served, ids);
+    const toDelete = writeDeleting(context, served, ids);
     return () =>
-      changeStates(context, groupId, doomed, null, (failures) => {
-        const told = doomed.map(({ topicName, topicId }) => ({ topicName, topicId, ...failureOf(failures, topicId) }));
+      changeStates(context, groupId, toDelete, null, (failures) => {
+        const told = toDelete.map(({ topicName, topicId }) => ({
+          topicName,
+          topicId,
+          ...failureOf(failures, topicId),
+        }));
         const gone = ids.difference(failures);
         writeDeleted(context, served, gone, (code) =>
           respond(code === 0 ? { responses: [...told, ...refused] } : failed(code)),

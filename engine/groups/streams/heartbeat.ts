@@ -42,14 +42,14 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
   decide(context, served, {
     run: () => {
       if (memberEpoch < 0) return leave(context, served, call, respond, refuse);
-      const reply = replaceEmptyClassic(context, served) ?? beat(context, served, call);
+      const reply = replaceEmptyClassic(context, served) ?? processHeartbeat(context, served, call);
       return isRejection(reply) ? refuse(reply) : () => respond(reply);
     },
     refuse: (code) => refuse({ errorCode: code }),
   });
 }
 
-function beat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Rejection {
+function processHeartbeat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Rejection {
   const { group } = served;
   const { request } = call;
   const settings = settingsOf(context, group.id);

@@ -167,7 +167,7 @@ class Placement {
   }
 
   private keep(thread: Thread, task: StreamsTask, role: TaskRole): void {
-    this.give(thread, task, role);
+    this.assignTask(thread, task, role);
     thread.process.byLoad = null;
   }
 
@@ -179,7 +179,7 @@ class Placement {
     if (process !== undefined) {
       process.byLoad ??= new Lightest(process.threads);
       const thread = process.byLoad.take()!;
-      this.give(thread, task, role);
+      this.assignTask(thread, task, role);
       process.byLoad.put(thread);
       byLoad.put(process);
     }
@@ -187,7 +187,7 @@ class Placement {
     return process !== undefined;
   }
 
-  private give(thread: Thread, task: StreamsTask, role: TaskRole): void {
+  private assignTask(thread: Thread, task: StreamsTask, role: TaskRole): void {
     assert(!thread.process.tasks.has(task), 'streams group: a process must get a task in one role only');
     thread.tasks.set(task, role);
     thread.load += 1;

@@ -80,7 +80,7 @@ export class DescriptorCache {
     const victim = this.#clean.oldestIdle(except) ?? this.#dirty.oldestIdle(except);
     if (victim === null) return false;
     this.remove(victim);
-    victim.owner.giveUpDescriptor(victim);
+    victim.owner.releaseDescriptor(victim);
     return true;
   }
 

@@ -49,7 +49,7 @@ export class OperationQueue {
 
   /** Returns false, without accepting the operation, if the queue is full. */
   submit(which: OperationLane, run: QueuedOperation): boolean {
-    if (this.#inFlight < this.#maxInFlight && this.queued === 0 && this.#hasPlace(which)) {
+    if (this.#inFlight < this.#maxInFlight && this.queued === 0 && this.#hasCapacity(which)) {
       this.#start(which, run);
       return true;
     }
@@ -59,7 +59,7 @@ export class OperationQueue {
     return true;
   }
 
-  #hasPlace(which: OperationLane): boolean {
+  #hasCapacity(which: OperationLane): boolean {
     if (which !== lane.change && this.#othersInFlight >= this.#maxOthers) return false;
     return !isLong(which) || this.#longInFlight < this.#maxLong;
   }
@@ -94,7 +94,7 @@ export class OperationQueue {
     const count = this.#lanes.length;
     for (let turn = 0; turn < count; turn++) {
       const which = ((this.#nextLane + turn) % count) as OperationLane;
-      if (this.#lanes[which].length === 0 || !this.#hasPlace(which)) continue;
+      if (this.#lanes[which].length === 0 || !this.#hasCapacity(which)) continue;
       this.#nextLane = (which + 1) % count;
       return which;
     }

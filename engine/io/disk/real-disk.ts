@@ -220,7 +220,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#descriptors.unpinned();
     if (!file.outlivesClose) return;
     this.#descriptors.remove(file);
-    this.giveUpDescriptor(file);
+    this.releaseDescriptor(file);
   }
 
   sync(file: DiskFile, done: Done<void>): void {
@@ -281,7 +281,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   /** Called by the cache when nothing is in flight on the descriptor. */
-  giveUpDescriptor(file: RealFile): void {
+  releaseDescriptor(file: RealFile): void {
     this.#closeDescriptor(file, (error) => {
       if (error !== null) this.#logger.warn({ directory: this.root, path: file.path, err: error }, 'close failed');
     });

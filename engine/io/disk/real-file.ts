@@ -77,13 +77,13 @@ export class RealFile implements DiskFile {
 
   /** A long scan of a cached file must yield now and then, which it does by sending a read through the pool. */
   mayReadNow(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
-    return this.isReady(positionBytes, lengthBytes, recent, nowMs) && (recent || isThereTimeFor(lengthBytes));
+    return this.isReady(positionBytes, lengthBytes, recent, nowMs) && (recent || chargeReadBudget(lengthBytes));
   }
 }
 
 /** Closes a descriptor when the cache needs it back. */
 export interface DescriptorOwner {
-  giveUpDescriptor(file: RealFile): void;
+  releaseDescriptor(file: RealFile): void;
   /** The last pinned region of a file was released. */
   unpinned(file: RealFile): void;
 }
@@ -91,7 +91,7 @@ export interface DescriptorOwner {
 /** The bytes of non-recent data that this thread has read without yielding. */
 let readInOneGo = 0;
 
-function isThereTimeFor(lengthBytes: number): boolean {
+function chargeReadBudget(lengthBytes: number): boolean {
   if (readInOneGo === 0) queueMicrotask(() => (readInOneGo = 0));
   readInOneGo += lengthBytes;
   return readInOneGo <= diskLimits.readInOneGoBytes;

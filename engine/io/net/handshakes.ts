@@ -39,8 +39,7 @@ export class Handshakes {
   }
 
   add(handshake: Handshake): void {
-    if (this.#open.size >= limits.atOnce)
-      this.#giveUpOldest(this.#open.keys().filter((each) => !this.#begun.has(each)));
+    if (this.#open.size >= limits.atOnce) this.#abortOldest(this.#open.keys().filter((each) => !this.#begun.has(each)));
     this.#startTimer(handshake);
   }
 
@@ -57,7 +56,7 @@ export class Handshakes {
     if (!this.#open.has(handshake)) return;
     this.#open.get(handshake)!.cancel();
     this.#ready.add(handshake);
-    this.#beginSome();
+    this.#startNextBatch();
   }
 
   /** Called when the handshake completes or the connection closes. */
@@ -66,7 +65,7 @@ export class Handshakes {
     this.#open.delete(handshake);
     this.#begun.delete(handshake);
     this.#ready.delete(handshake);
-    if (this.#ready.size > 0) this.#beginSome();
+    if (this.#ready.size > 0) this.#startNextBatch();
   }
 
   /** Runs a step on another thread once a slot is free. Started handshakes take priority over new ones. */
@@ -80,11 +79,11 @@ export class Handshakes {
       this.#runningSteps -= 1;
       const next = this.#waitingSteps.shift();
       if (next !== undefined) this.step(next);
-      else if (this.#ready.size > 0) this.#beginSome();
+      else if (this.#ready.size > 0) this.#startNextBatch();
     });
   }
 
-  #beginSome(): void {
+  #startNextBatch(): void {
     if (this.#isBeginning) return;
     this.#isBeginning = true;
     this.#defer(() => {
@@ -94,7 +93,7 @@ export class Handshakes {
       for (const handshake of this.#ready) {
         if (this.#runningSteps === limits.stepsAtOnce) return;
         if (begins++ === limits.stepsAtOnce) {
-          this.#beginSome();
+          this.#startNextBatch();
           return;
         }
         if (!this.#makeRoom()) return;
@@ -111,12 +110,12 @@ export class Handshakes {
     if (this.#begun.size < limits.begunAtOnce) return true;
     const [oldestMs] = this.#begun.values();
     const leftMs = oldestMs + limits.staleMs - this.#clock.monotonicMs();
-    if (leftMs > 0) this.#staleTimer = this.#clock.schedule(Math.ceil(leftMs), () => this.#beginSome());
-    else this.#giveUpOldest(this.#begun.keys());
+    if (leftMs > 0) this.#staleTimer = this.#clock.schedule(Math.ceil(leftMs), () => this.#startNextBatch());
+    else this.#abortOldest(this.#begun.keys());
     return leftMs <= 0;
   }
 
-  #giveUpOldest(handshakes: Iterable<Handshake>): void {
+  #abortOldest(handshakes: Iterable<Handshake>): void {
     for (const oldest of handshakes) {
       this.#giveUp(oldest, 'too many handshakes are in progress');
       return;

@@ -1,12 +1,12 @@
 import { connect } from 'node:net';
 import { canProbeConnections, keepProbing, msSinceAcknowledgement } from '../../../native-bindings/descriptors.ts';
-import type { OpenLine } from '../../base/host-line.ts';
+import type { OpenProbeConnection } from '../../base/host-line.ts';
 import { descriptorOf } from './hand-over.ts';
 
 /** Without a limit the kernel would try for minutes, at ever longer intervals. */
 const connectMs = 5000;
 
-const open: OpenLine = ({ host, port }, events) => {
+const open: OpenProbeConnection = ({ host, port }, events) => {
   const socket = connect({ host, port, timeout: connectMs });
   const probe = (): boolean => {
     const fd = descriptorOf(socket);
@@ -33,4 +33,4 @@ const open: OpenLine = ({ host, port }, events) => {
 };
 
 /** Null on systems without the C code of `native-bindings`. */
-export const openLine: OpenLine | null = canProbeConnections ? open : null;
+export const openLine: OpenProbeConnection | null = canProbeConnections ? open : null;

@@ -80,7 +80,7 @@ export function receive(socket: object, remoteAddress: string, entrance: AcceptO
 }
 
 /** Reclaims a connection that this thread had offered. Returns false if descriptors are exhausted. */
-export function takeBack(offer: number, remoteAddress: string, entrance: AcceptOptions): boolean {
+export function reclaim(offer: number, remoteAddress: string, entrance: AcceptOptions): boolean {
   const fd = takeDescriptor(offer);
   if (fd === null) return false;
   const isTaken = adopt(fd, remoteAddress, entrance);

@@ -39,7 +39,7 @@ export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
   const first = bytes[at + 1];
   if (tag === undefined || first === undefined) throw new DerError('it is truncated');
   if ((tag & 0x1f) === 0x1f) throw new DerError(`it has an unknown element ${tag}`);
-  if (first === 0x80) return endless(bytes, at, depth);
+  if (first === 0x80) return indefiniteElement(bytes, at, depth);
   let start = at + 2;
   let length = first;
   if (first > 0x80) {
@@ -54,7 +54,7 @@ export function element(bytes: Uint8Array, at = 0, depth = 0): Element {
 }
 
 /** Parses an indefinite-length element, whose children are terminated by two zero bytes. */
-function endless(bytes: Uint8Array, at: number, depth: number): Element {
+function indefiniteElement(bytes: Uint8Array, at: number, depth: number): Element {
   if (depth >= maxNested) throw new DerError('its elements are nested too deeply');
   let end = at + 2;
   while (bytes[end] !== 0 || bytes[end + 1] !== 0) end += element(bytes, end, depth + 1).whole.length;

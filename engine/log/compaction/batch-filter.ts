@@ -55,7 +55,7 @@ export class BatchFilter {
   filter(bytes: Uint8Array, at: number, isLast: boolean): Promise<Uint8Array> | Uint8Array | null {
     const { transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;
     const isControl = batchIsControl(bytes, at);
-    const isOver = isControl ? transactions.endsNothing(bytes, at) : transactions.isAborted(bytes, at);
+    const isOver = isControl ? transactions.endsEmptyTransaction(bytes, at) : transactions.isAborted(bytes, at);
     const horizonMs = batchHasDeleteHorizon(bytes, at) ? batchBaseTimestamp(bytes, at) : null;
     const isPastHorizon = horizonMs !== null && horizonMs <= nowMs && !keepsTombstones;
     const isDiscarded = isOver && (!isControl || isPastHorizon);

@@ -66,7 +66,7 @@ class MapBuilder {
   take(bytes: Uint8Array, at: number): boolean {
     const lastOffset = batchLastOffset(bytes, at);
     if (lastOffset < this.#fromOffset) return true;
-    if (batchIsControl(bytes, at)) this.#transactions.endsNothing(bytes, at);
+    if (batchIsControl(bytes, at)) this.#transactions.endsEmptyTransaction(bytes, at);
     else if (!this.#transactions.isAborted(bytes, at) && !this.#takeRecords(bytes, at)) return false;
     this.#map.latestOffset = Math.max(this.#map.latestOffset, lastOffset);
     return true;

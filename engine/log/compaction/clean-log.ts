@@ -138,7 +138,7 @@ class Cleaning {
     const { disk } = this.#host;
     const file = disk.file(`${this.#request.directory}/${offsetFileName(source.baseOffset, fileSuffix.log)}`);
     const take = async (made: Promise<Uint8Array> | Uint8Array, oldCodec: CompressionCodec): Promise<boolean> => {
-      const batch = await this.#compressedAgain(await made, oldCodec);
+      const batch = await this.#recompress(await made, oldCodec);
       await writer.append(batch);
       this.#bytesWritten += batch.length;
       await this.#applyThrottle(batch.length);
@@ -155,7 +155,7 @@ class Cleaning {
   }
 
   /** Recompresses an up-converted legacy batch with its original codec. */
-  #compressedAgain(batch: Uint8Array, oldCodec: CompressionCodec): Promise<Uint8Array> | Uint8Array {
+  #recompress(batch: Uint8Array, oldCodec: CompressionCodec): Promise<Uint8Array> | Uint8Array {
     const { checksum, compression } = this.#host;
     if (oldCodec === compressionCodec.none || batch.length === batchHeaderBytes) return batch;
     return compressBatch(batch, batch.subarray(batchHeaderBytes), oldCodec, undefined, checksum, compression);

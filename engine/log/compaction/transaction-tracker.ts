@@ -47,7 +47,7 @@ export class TransactionTracker {
   }
 
   /** Whether a control batch ends a transaction with no remaining batches. */
-  endsNothing(bytes: Uint8Array, at: number): boolean {
+  endsEmptyTransaction(bytes: Uint8Array, at: number): boolean {
     this.#reach(bytes, at);
     // An empty control batch was cleaned before.
     if (batchRecordCount(bytes, at) === 0) return true;

@@ -9,7 +9,7 @@ import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { compressBatch } from '../compress-batch.ts';
 import { rejectInflating } from './inflate-batch.ts';
-import { statusOfGood, validateBatch, validateInflated } from './validate-batch.ts';
+import { validateBatch, validateInflated, validBatchStatus } from './validate-batch.ts';
 import { type PayloadCheck, type RecordError, type ValidationConfig, ValidationResult } from './validation-types.ts';
 
 /** The final result of a batch's validation, as plain data for another thread. */
@@ -106,7 +106,7 @@ async function complete(
   if (status === 'needs-payload-check') {
     assert(payloads !== undefined && config.schemas !== null, 'this thread cannot compare records with schemas');
     if (await payloads.findErrors(batch, records, config, config.schemas, out)) return null;
-    status = out.status = statusOfGood(config, out);
+    status = out.status = validBatchStatus(config, out);
   }
   if (status === 'ok' && out.held !== null) {
     out.batchBytes = out.held.length;

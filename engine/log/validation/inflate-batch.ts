@@ -24,7 +24,7 @@ export function validateSmallInflated(
   const deflated = bytes.subarray(at + batchHeaderBytes, at + out.batchBytes);
   let inflated: Uint8Array;
   try {
-    inflated = compression.decompressBriefly(out.codec as CompressionCodec, deflated);
+    inflated = compression.decompressBounded(out.codec as CompressionCodec, deflated);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
     if (error.reason !== 'too-large') return rejectInflating(error, out);

@@ -185,11 +185,11 @@ function validateRecords(
     return 'rejected';
   }
   if (schemas?.ofPayloads === true) return (out.status = 'needs-payload-check');
-  return (out.status = statusOfGood(config, out));
+  return (out.status = validBatchStatus(config, out));
 }
 
 /** The next step for a batch with valid records. Delayed records are never compressed. */
-export function statusOfGood(config: ValidationConfig, out: ValidationResult): ValidationStatus {
+export function validBatchStatus(config: ValidationConfig, out: ValidationResult): ValidationStatus {
   return out.held !== null || keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
 }
 

@@ -73,7 +73,7 @@ function* logicalLines(text: string): Generator<string> {
     const stripped = line.replace(/^[ \t\f]+/, '');
     if (joined === '' && (stripped === '' || stripped[0] === '#' || stripped[0] === '!')) continue;
     joined += stripped;
-    if (endsOpen(stripped)) {
+    if (hasLineContinuation(stripped)) {
       joined = joined.slice(0, -1);
     } else {
       yield joined;
@@ -84,7 +84,7 @@ function* logicalLines(text: string): Generator<string> {
 }
 
 /** Whether a line ends in a backslash that is not itself escaped. */
-function endsOpen(line: string): boolean {
+function hasLineContinuation(line: string): boolean {
   let count = 0;
   while (count < line.length && line[line.length - 1 - count] === '\\') count++;
   return count % 2 === 1;

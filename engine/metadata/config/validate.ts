@@ -65,7 +65,7 @@ const listenerKeysOfAll = ['max.connection.creation.rate', 'max.connections', 'n
 
 const notDynamic = 'Cannot update these configs dynamically';
 
-function complain(text: string, bad: readonly string[]): string | null {
+function invalidKeysMessage(text: string, bad: readonly string[]): string | null {
   return bad.length === 0 ? null : `${text}: [${bad.join(', ')}]`;
 }
 
@@ -84,7 +84,7 @@ export function validateBrokerConfigChange(
   return (
     validateBrokerConfigForm(configs, ofBroker) ??
     changeError(current, configs, ofBroker) ??
-    complain(notDynamic, changed.filter((name) => keysOfStart.has(name)).sort())
+    invalidKeysMessage(notDynamic, changed.filter((name) => keysOfStart.has(name)).sort())
   );
 }
 
@@ -93,23 +93,23 @@ export function validateBrokerConfigForm(configs: ReadonlyMap<string, string>, o
   const names = [...configs.keys()].sort();
   const modeOf = (name: string) => (nodeKeys.get(name) ?? dynamicOnlyBrokerKeys.get(name))?.mode;
   return (
-    complain(
+    invalidKeysMessage(
       notDynamic,
       names.filter((name) => modeOf(name) === 'read-only'),
     ) ??
-    complain(
+    invalidKeysMessage(
       'These security configs can be dynamically updated only per-listener using the listener prefix',
       names.filter((name) => perListenerOnly.includes(name)),
     ) ??
     typeError(configs) ??
-    complain(
+    invalidKeysMessage(
       'Cannot update these configs at default cluster level, broker id must be specified',
-      ofBroker ? [] : names.filter((name) => modeOf(name) === 'per-broker' || isOfOneListener(name)),
+      ofBroker ? [] : names.filter((name) => modeOf(name) === 'per-broker' || isPerListenerKey(name)),
     )
   );
 }
 
-function isOfOneListener(name: string): boolean {
+function isPerListenerKey(name: string): boolean {
   const override = listenerOverride(name);
   return override !== null && !listenerKeysOfAll.includes(override.key);
 }

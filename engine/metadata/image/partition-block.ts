@@ -77,7 +77,7 @@ export class PartitionBlock {
     for (let i = first; i < this.#count; i++) {
       const shape = this.#shapes[i];
       let state = known.get(shape);
-      if (state === undefined || !this.#isAs(i, state)) {
+      if (state === undefined || !this.#hasSameLeaderAndEpochs(i, state)) {
         state = this.get(i)!;
         known.set(shape, state);
       }
@@ -87,7 +87,7 @@ export class PartitionBlock {
   }
 
   /** Whether a partition has the same leader and epochs as `state`. */
-  #isAs(index: number, { leader, leaderEpoch, partitionEpoch }: PartitionState): boolean {
+  #hasSameLeaderAndEpochs(index: number, { leader, leaderEpoch, partitionEpoch }: PartitionState): boolean {
     const words = this.#words;
     const at = index * 3;
     return words[at] === leader && words[at + 1] === leaderEpoch && words[at + 2] === partitionEpoch;

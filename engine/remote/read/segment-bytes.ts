@@ -19,7 +19,7 @@ interface Span extends Cached {
   readonly bytes: Promise<Uint8Array>;
   /** The span's memory is freed when the cache and all readers have released it. */
   holderCount: number;
-  letGo(): void;
+  unpin(): void;
 }
 
 /** The logs of tiered segments, through a cache. Readers of the same bytes share one request. */
@@ -64,7 +64,7 @@ export class SegmentBytes {
       into.set(copy);
       return into.subarray(0, length);
     } finally {
-      for (const span of spans) span.letGo();
+      for (const span of spans) span.unpin();
     }
   }
 
@@ -110,11 +110,11 @@ export class SegmentBytes {
       sizeBytes: Slab.sizeFor(endBytes - startBytes),
       bytes: this.fetch(segment, startBytes, memory ?? new Uint8Array(endBytes - startBytes)),
       holderCount: 1,
-      letGo: () => {
-        if (--span.holderCount === 0) this.slab.giveBack(memory);
+      unpin: () => {
+        if (--span.holderCount === 0) this.slab.free(memory);
       },
       dropped: () => {
-        span.letGo();
+        span.unpin();
         spans.delete(span);
         if (spans.size === 0) this.spans.delete(segmentId);
       },

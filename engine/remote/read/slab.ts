@@ -39,7 +39,7 @@ export class Slab {
   }
 
   /** `piece` is what `take` returned. */
-  giveBack(piece: Uint8Array | null): void {
+  free(piece: Uint8Array | null): void {
     if (piece === null) return;
     const first = piece.byteOffset / unitBytes;
     assert(piece.length === 0 || this.isTaken[first] === 1, 'tiered storage: a buffer was released twice');

@@ -1,5 +1,5 @@
 import type { Checksum } from '../../base/codec.ts';
-import { eachAtOnce } from '../../log/continuation.ts';
+import { eachConcurrently } from '../../log/continuation.ts';
 import { type Finished, LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ReadLocation } from '../../log/reader.ts';
@@ -69,7 +69,7 @@ export function readWaiting(
       }
     });
   };
-  eachAtOnce(runsOf(records), readsAtOnce, readRun, (error) => {
+  eachConcurrently(runsOf(records), readsAtOnce, readRun, (error) => {
     done(error, error === null ? records.map((record) => contents.get(record)!) : []);
   });
 }

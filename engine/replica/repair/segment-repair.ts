@@ -190,7 +190,7 @@ export class SegmentRepair {
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
     // The offsets that no replica can read may be ones that compaction had removed here.
     if (missing.length > 0 && partition.logConfig.cleanupCompact && (await this.correct(copies))) return;
-    if (!missing.every((range) => this.isGivenUp(range)))
+    if (!missing.every((range) => this.isLossAccepted(range)))
       return this.reportLost(copies, 'no replica has an intact copy');
     const yieldLeadership = async () => partition.role === 'leader' && missing.length === 0 && this.resign(1);
     const doubtful = copies.filter((copy) => !this.isConsistent(copy));
@@ -202,7 +202,7 @@ export class SegmentRepair {
       if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
       if (doubtful.some((copy) => this.mayExposeAborted(copy)))
         return reportAll('pending', 'no other replica has compacted these transactions yet');
-      if (!doubtful.every(({ range }) => this.isGivenUp(range))) {
+      if (!doubtful.every(({ range }) => this.isLossAccepted(range))) {
         return reportAll(
           'pending',
           'the other replicas are compacted differently, so their copy could bring back deleted keys; `millrace scrub accept-loss` accepts that risk',
@@ -248,7 +248,7 @@ export class SegmentRepair {
     }
   }
 
-  private isGivenUp({ firstOffset, nextOffset }: OffsetSpan): boolean {
+  private isLossAccepted({ firstOffset, nextOffset }: OffsetSpan): boolean {
     const accepted = this.context.acceptedLoss;
     return accepted !== null && accepted.firstOffset <= firstOffset && nextOffset <= accepted.nextOffset;
   }

@@ -131,7 +131,7 @@ export class SleepingFollowers {
     this.checkResponses();
     this.checkTurns();
     this.opening.expire(this.nowMs - sleepLimits.turnMs);
-    this.joinAgain(this.nowMs - this.options.settings().backoffMs);
+    this.retryJoins(this.nowMs - this.options.settings().backoffMs);
   }
 
   close(): void {
@@ -230,7 +230,7 @@ export class SleepingFollowers {
       isAlive: () => host.replication.brokers.isAlive(leader),
       found: () => {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
-        else this.joinAgain(this.nowMs);
+        else this.retryJoins(this.nowMs);
       },
       wakeRequested: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wakeFirst(row)),
       refused: (name) =>
@@ -269,7 +269,7 @@ export class SleepingFollowers {
     }
   }
 
-  private joinAgain(askedMs: number): void {
+  private retryJoins(askedMs: number): void {
     for (const row of this.joining.expire(askedMs)) this.joining.add(row);
     this.plan();
   }

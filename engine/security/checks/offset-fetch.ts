@@ -20,7 +20,7 @@ interface AskedTopic extends NamedTopic {
   readonly partitionIndexes: readonly number[];
 }
 
-function maySee({ name, topicId }: NamedTopic, context: CheckContext): boolean {
+function mayDescribeTopic({ name, topicId }: NamedTopic, context: CheckContext): boolean {
   const known = context.version >= topicIdsSince && topicId !== undefined ? context.topicName(topicId) : name;
   return known === undefined || context.access.allows('Describe', 'Topic', known);
 }
@@ -50,10 +50,10 @@ const checkOne: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, conte
     if (version >= groupErrorSince) return { response: { errorCode: groupRefused } };
     return { response: { topics: (topics ?? []).map((topic) => refuseTopic(topic, version, groupRefused)) } };
   }
-  const { allowed, refused } = divide(topics ?? [], (topic) => maySee(topic, context));
+  const { allowed, refused } = divide(topics ?? [], (topic) => mayDescribeTopic(topic, context));
   const responses = refused.map((topic) => refuseTopic(topic, version, topicRefused));
   const complete = (response: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
-    const told = (response.topics ?? []).filter((topic) => topics !== null || maySee(topic, context));
+    const told = (response.topics ?? []).filter((topic) => topics !== null || mayDescribeTopic(topic, context));
     return { ...response, topics: [...told, ...responses] };
   };
   return { request: { ...request, topics: topics === null ? null : allowed }, complete };
@@ -64,13 +64,13 @@ const checkGroups: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, co
   const groups = divide(request.groups, ({ groupId }) => access.allows('Describe', 'Group', groupId));
   const parts = groups.allowed.map((group) => ({
     group,
-    ...divide(group.topics ?? [], (topic) => maySee(topic, context)),
+    ...divide(group.topics ?? [], (topic) => mayDescribeTopic(topic, context)),
   }));
   const complete = ({ groups: responses = [], ...rest }: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
     const told = responses.map((response, index): Init<OffsetFetchResponseGroup> => {
       const { group, refused } = parts[index]!;
       if ((response.errorCode ?? 0) !== 0) return response;
-      const seen = (response.topics ?? []).filter((topic) => group.topics !== null || maySee(topic, context));
+      const seen = (response.topics ?? []).filter((topic) => group.topics !== null || mayDescribeTopic(topic, context));
       return { ...response, topics: [...seen, ...refused.map((topic) => refuseTopic(topic, version, topicRefused))] };
     });
     const refused = new Set(groups.refused);

@@ -12,9 +12,9 @@ import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
 import { type Check, divide } from './check.ts';
 
-const inWords = (code: number) => ({ errorCode: code, errorMessage: errorMessage(code) });
-const groupRefused = inWords(errorCode.GROUP_AUTHORIZATION_FAILED);
-const topicRefused = inWords(errorCode.TOPIC_AUTHORIZATION_FAILED);
+const errorFields = (code: number) => ({ errorCode: code, errorMessage: errorMessage(code) });
+const groupRefused = errorFields(errorCode.GROUP_AUTHORIZATION_FAILED);
+const topicRefused = errorFields(errorCode.TOPIC_AUTHORIZATION_FAILED);
 
 /** For all five APIs of share state: they name their partitions, and refuse them, in the same way. */
 export const checkShareState: Check<DeleteShareGroupStateRequest, DeleteShareGroupStateResponse> = (
@@ -22,7 +22,7 @@ export const checkShareState: Check<DeleteShareGroupStateRequest, DeleteShareGro
   { access },
 ) => {
   if (access.allows('ClusterAction', 'Cluster', clusterName)) return { request };
-  const refused = inWords(errorCode.CLUSTER_AUTHORIZATION_FAILED);
+  const refused = errorFields(errorCode.CLUSTER_AUTHORIZATION_FAILED);
   const results = request.topics.map(({ topicId, partitions }) => ({
     topicId,
     partitions: partitions.map(({ partition }) => ({ partition, ...refused })),

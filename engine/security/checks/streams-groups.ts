@@ -11,13 +11,15 @@ import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
 import { type Check, divide } from './check.ts';
 
-function maySeeAll(access: Access, topology: Init<DescribedGroup>['topology']): boolean {
+function mayDescribeAllTopics(access: Access, topology: Init<DescribedGroup>['topology']): boolean {
   return topicsOf(topology?.subtopologies).every((name) => access.allows('Describe', 'Topic', name));
 }
 
 export const checkStreamsGroupHeartbeat: Check<StreamsGroupHeartbeatRequest, never> = (request, { access }) => {
   if (!access.allows('Read', 'Group', request.groupId)) return { errorCode: errorCode.GROUP_AUTHORIZATION_FAILED };
-  return maySeeAll(access, request.topology) ? { request } : { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED };
+  return mayDescribeAllTopics(access, request.topology)
+    ? { request }
+    : { errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED };
 };
 
 const hidden = {
@@ -32,7 +34,7 @@ export const checkStreamsGroupDescribe: Check<StreamsGroupDescribeRequest, Strea
 ) => {
   const { allowed, refused } = divide(request.groupIds, (groupId) => access.allows('Describe', 'Group', groupId));
   const shown = (group: Init<DescribedGroup>): Init<DescribedGroup> =>
-    maySeeAll(access, group.topology) ? group : { groupId: group.groupId!, ...hidden };
+    mayDescribeAllTopics(access, group.topology) ? group : { groupId: group.groupId!, ...hidden };
   return {
     request: { ...request, groupIds: allowed },
     complete: (response) => ({

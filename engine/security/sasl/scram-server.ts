@@ -29,7 +29,7 @@ export interface ScramUsers {
 const tokenExtension = 'tokenauth';
 const nonceBytes = 24;
 
-interface Begun {
+interface ScramExchange {
   readonly first: ClientFirst;
   readonly serverFirst: string;
   readonly nonce: string;
@@ -42,7 +42,7 @@ export class ScramServer implements SaslServer {
   private readonly mechanism: ScramMechanism;
   private readonly users: ScramUsers;
   private readonly digests: Digests;
-  private begun: Begun | null = null;
+  private begun: ScramExchange | null = null;
 
   constructor(mechanism: ScramMechanism, users: ScramUsers, digests: Digests) {
     this.mechanism = mechanism;
@@ -80,7 +80,7 @@ export class ScramServer implements SaslServer {
     return { kind: 'challenge', bytes: utf8(serverFirst) };
   }
 
-  private finish(text: string, { first, serverFirst, nonce, credential, session }: Begun): SaslStep {
+  private finish(text: string, { first, serverFirst, nonce, credential, session }: ScramExchange): SaslStep {
     const { digests, mechanism } = this;
     const { digest } = mechanism;
     const final = parseClientFinal(text);

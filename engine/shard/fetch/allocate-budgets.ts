@@ -49,7 +49,7 @@ export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchParti
  * read, or a first batch may be larger than its partition's limit and use up the rest. Followers' limits are far above
  * the size of a batch.
  */
-export function isTight(round: FetchRound): boolean {
+export function isBudgetConstrained(round: FetchRound): boolean {
   const { call } = round;
   if (round.targets.length === 1 || call.reader.replicaId >= 0) return false;
   // Most fetches have room for everything that they ask for.

@@ -7,7 +7,7 @@ import { mustReport } from '../../replica/fetch-entries.ts';
 import type { FetchGroup } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import type { Link } from '../../threads/mesh.ts';
-import { allocateBudgets, isTight, mayExceed } from './allocate-budgets.ts';
+import { allocateBudgets, isBudgetConstrained, mayExceed } from './allocate-budgets.ts';
 import type { Subscription } from './subscriptions.ts';
 
 export const noChunk = -1;
@@ -141,7 +141,7 @@ export class FetchRound {
     if (this.fetch.isCancelled) return 'complete';
     switch (this.state) {
       case 'probing':
-        if (this.hasEnough()) return isTight(this) ? this.requestSizes('sizing') : this.readWithinBudgets();
+        if (this.hasEnough()) return isBudgetConstrained(this) ? this.requestSizes('sizing') : this.readWithinBudgets();
         return mayExceed(this) ? this.requestSizes('weighing') : 'notEnough';
       case 'weighing':
         // A first batch that is larger than its partition's limit counts in full.

@@ -297,7 +297,7 @@ export class FetchRouter {
 
   private release(part: FetchPart, chunk: ChunkRef): void {
     if (part.link === undefined) this.memory.release(chunk);
-    else this.mesh.giveBack(part.link, chunk);
+    else this.mesh.releaseChunk(part.link, chunk);
   }
 
   private bytesOf(part: FetchPart, chunk: ChunkRef, length: number): Uint8Array {

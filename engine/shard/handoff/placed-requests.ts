@@ -45,7 +45,7 @@ export class PlacedRequests {
     );
     const owners = slots.map((slot) => placement.settledOwnerOf(slot));
     if (owners.includes(-1)) clock.schedule(handoffLimits.retryMs, () => this.respond(request, respond));
-    else if (owners.some((owner) => owner !== self)) this.passOn(request, owners, respond);
+    else if (owners.some((owner) => owner !== self)) this.forwardToOwners(request, owners, respond);
     else {
       this.pending.add(slots);
       this.options.respondLocally(request, (responses) => {
@@ -72,7 +72,7 @@ export class PlacedRequests {
     }
   }
 
-  private passOn(request: ItemRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
+  private forwardToOwners(request: ItemRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
     const byOwner = Map.groupBy(owners.keys(), (index) => owners[index]!);
     const responses: unknown[] = new Array(owners.length);
     let left = byOwner.size;

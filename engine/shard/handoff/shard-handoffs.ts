@@ -33,7 +33,7 @@ export class ShardHandoffs {
     this.requests = new PlacedRequests({ ...options, placement: options.replicas.metadata.placement });
   }
 
-  obey(command: HandoffCommand, report: (report: HandoffReport) => void): void {
+  handleCommand(command: HandoffCommand, report: (report: HandoffReport) => void): void {
     const { replicas, self, isShared } = this.options;
     switch (command.kind) {
       case 'releaseSlots': {

@@ -30,7 +30,7 @@ export class CleanerSlots {
     return -1;
   }
 
-  giveBack(slot: number): void {
+  release(slot: number): void {
     Atomics.compareExchange(this.words, slot, this.holder, 0);
   }
 }

@@ -19,7 +19,7 @@ export class FetcherAssignments {
     return number;
   }
 
-  giveBack(group: string, number: number): void {
+  release(group: string, number: number): void {
     const counts = this.groups.get(group);
     if (counts !== undefined) counts[number]! -= 1;
   }

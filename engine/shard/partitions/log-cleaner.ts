@@ -257,7 +257,7 @@ export class LogCleaner {
       },
       () => {
         this.cleaning.delete(row);
-        slots.giveBack(slot);
+        slots.release(slot);
         this.pauseIfDue();
         if (isFirstTry) this.nextCheckMs = clock.monotonicMs();
         this.beginDue();

@@ -57,7 +57,7 @@ export class PartitionMaintenance {
     this.logger = logger;
     this.shards = shards;
     const now = clock.monotonicMs();
-    this.tellTime(now);
+    this.updateIdleClock(now);
     replicas.directories.forEach(({ isClean }, index) => {
       if (!isClean) this.unrecovered.add(index);
     });
@@ -68,7 +68,7 @@ export class PartitionMaintenance {
   }
 
   /** The idle timeout is shorter while very many partitions are open. */
-  private tellTime(now: number): void {
+  private updateIdleClock(now: number): void {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
     const isCrowded = replicas.liveCount > maintenanceLimits.livePartitions;
@@ -141,8 +141,8 @@ export class PartitionMaintenance {
 
   tick(): void {
     const now = this.clock.monotonicMs();
-    this.tellTime(now);
-    this.noticeOffline();
+    this.updateIdleClock(now);
+    this.handleOfflineDirectories();
     if (this.replicas.directories.some(({ disk }) => disk.health?.isFull)) {
       this.nextRetentionMs = Math.min(this.nextRetentionMs, now + fullDiskRetentionMs);
     }
@@ -205,7 +205,7 @@ export class PartitionMaintenance {
   }
 
   /** Requests that wait for a partition in a directory that went offline fail now. */
-  private noticeOffline(): void {
+  private handleOfflineDirectories(): void {
     this.replicas.directories.forEach(({ disk }, index) => {
       if (disk.isOnline() || this.offline.has(index)) return;
       this.offline.add(index);

@@ -148,7 +148,7 @@ export class ReplicaFetchers implements Followers {
     const { log, group, place, fetcherKey: key } = known;
     log.end();
     if (group === undefined) return;
-    this.places.giveBack(group, place);
+    this.places.release(group, place);
     if (key === undefined) return;
     this.fetchers.get(key)?.remove(row);
     this.scheduleWake(key);

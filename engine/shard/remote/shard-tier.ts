@@ -49,7 +49,7 @@ export class ShardTier {
     link.serve(services.survey, (_, reply) => parts.slices.run(this.survey(reply)));
     this.serveOwned(services.look, (partition, reply) => this.look(partition, reply));
     link.serve(services.fatesOf, (partitions, reply) => {
-      reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.fateOf(each)) });
+      reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.tieringStatusOf(each)) });
     });
     this.serveOwned(services.reportTiered, ({ offset, epoch, ...term }, reply) => {
       this.inLeaderEpoch(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
@@ -168,7 +168,7 @@ export class ShardTier {
     return Array.from({ length }, (_, partition) => topics.partitionRow(topicRow, partition));
   }
 
-  private fateOf({ topicId, partition }: TieredPartition): services.TieringStatus {
+  private tieringStatusOf({ topicId, partition }: TieredPartition): services.TieringStatus {
     const { replicas, config } = this.parts;
     const { topics, partitions } = replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);

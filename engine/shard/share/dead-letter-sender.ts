@@ -8,7 +8,7 @@ import { storedLastOffset } from '../../protocol/records/old-batches.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { deadLetter, type Letter, letterBytes, recordsIn } from '../../share-partition/dead-letters.ts';
 import type { ShareSettings } from '../../share-partition/settings.ts';
-import type { GivenUp, SharePartition } from '../../share-partition/share-partition.ts';
+import type { DeadLetterRange, SharePartition } from '../../share-partition/share-partition.ts';
 import { recordState } from '../../share-partition/spans.ts';
 import type { DeadLetterWriter } from './dead-letter-writer.ts';
 import { readPage } from './read-page.ts';
@@ -117,7 +117,7 @@ export class DeadLetterSender {
     resume();
   }
 
-  private writeCopies(topic: string, due: readonly GivenUp[], bytes: Uint8Array, pageEnd: number): void {
+  private writeCopies(topic: string, due: readonly DeadLetterRange[], bytes: Uint8Array, pageEnd: number): void {
     const { host, partition } = this.options;
     const wanted = new Set(offsetsOf(due, pageEnd).map(([offset]) => offset));
     const copies = new Map<number, Letter>();
@@ -142,7 +142,12 @@ export class DeadLetterSender {
   }
 
   /** Writes the first of the dead letters below `upTo`. */
-  private write(topic: string, due: readonly GivenUp[], upTo: number, copies: ReadonlyMap<number, Letter>): void {
+  private write(
+    topic: string,
+    due: readonly DeadLetterRange[],
+    upTo: number,
+    copies: ReadonlyMap<number, Letter>,
+  ): void {
     assert(this.isSending && this.retry === undefined, 'dead letters: a write outside of a send');
     const { groupId, partition, records, host, resume } = this.options;
     const origin = { groupId, topic: partition.identity.topic, partition: partition.identity.partition };
@@ -190,8 +195,8 @@ export class DeadLetterSender {
   }
 }
 
-function offsetsOf(due: readonly GivenUp[], upTo: number): [number, GivenUp][] {
-  const offsets: [number, GivenUp][] = [];
+function offsetsOf(due: readonly DeadLetterRange[], upTo: number): [number, DeadLetterRange][] {
+  const offsets: [number, DeadLetterRange][] = [];
   for (const some of due) {
     for (let offset = some.first; offset <= some.last && offset < upTo && offsets.length < maxLetters; offset++) {
       offsets.push([offset, some]);

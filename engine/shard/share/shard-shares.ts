@@ -115,7 +115,7 @@ export class ShardShares {
         break;
       case 'giveBack':
         this.each(request, respond, (share, { acquired }, done) => {
-          share.giveBack(request.memberId, acquired);
+          share.releaseUndelivered(request.memberId, acquired);
           done(succeeded);
         });
         break;

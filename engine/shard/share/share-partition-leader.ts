@@ -130,7 +130,7 @@ export class SharePartitionLeader implements FetchSource {
   }
 
   /** It is abandoned and has no state that exists only in memory, so it can be dropped. */
-  private get isSpent(): boolean {
+  private get isEvictable(): boolean {
     const { records } = this;
     return this.isAbandoned && records!.count(recordState.paused) + records!.count(recordState.deadLetter) === 0;
   }
@@ -181,8 +181,8 @@ export class SharePartitionLeader implements FetchSource {
     this.work();
   }
 
-  giveBack(memberId: string, acquired: readonly Acquired[]): void {
-    this.loaded?.records.giveBack(memberId, acquired);
+  releaseUndelivered(memberId: string, acquired: readonly Acquired[]): void {
+    this.loaded?.records.releaseUndelivered(memberId, acquired);
     this.work();
   }
 
@@ -197,7 +197,7 @@ export class SharePartitionLeader implements FetchSource {
 
   progress(): ShareProgress | null {
     const { loaded } = this;
-    if (loaded === undefined || this.isSpent) return null;
+    if (loaded === undefined || this.isEvictable) return null;
     return { ...loaded.records.progress(), deadLetterProblem: loaded.letters.problem };
   }
 
@@ -209,7 +209,7 @@ export class SharePartitionLeader implements FetchSource {
     if (idleMs > trustsStateMs && loaded !== undefined) loaded.state.isInDoubt = true;
     if (idleMs > keepsBytesMs) loaded?.dispatcher.ahead.clear();
     this.work();
-    if (this.isSpent) this.end(notLoaded);
+    if (this.isEvictable) this.end(notLoaded);
   }
 
   /** Completes all waiting requests with `outcome`, and drops the acquisition locks. */

@@ -123,7 +123,7 @@ export class WaitingFetch {
   begin(hasIdle = false): void {
     if (hasIdle && this.params.minBytes <= 0) this.isDue = true;
     this.askAll();
-    if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.params.waitMs, () => this.timeUp());
+    if (!this.isOver && !this.isDue) this.timer = this.clock.schedule(this.params.waitMs, () => this.onTimeout());
   }
 
   get isFull(): boolean {
@@ -164,7 +164,7 @@ export class WaitingFetch {
     this.respond(this.deliveries);
   }
 
-  private timeUp(): void {
+  private onTimeout(): void {
     this.isDue = true;
     this.mustAskAgain = !this.isReady;
     this.isReady = true;

@@ -194,7 +194,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     this.isSettling = true;
     try {
       for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
-        for (const effect of effects) this.carryOut(effect);
+        for (const effect of effects) this.applyEffect(effect);
       }
     } finally {
       this.isSettling = false;
@@ -202,7 +202,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     this.sleep();
   }
 
-  private carryOut(effect: MachineEffect<Reply, Rec, Message>): void {
+  private applyEffect(effect: MachineEffect<Reply, Rec, Message>): void {
     if (effect.kind === 'response') {
       const respond = this.waiters.get(effect.waiter);
       this.waiters.delete(effect.waiter);

@@ -10,7 +10,7 @@ import { allGroups } from '../groups/all-groups.ts';
 import { isInternalTopic } from '../internal-topics.ts';
 import { timeIn } from '../place-text.ts';
 import { rangesOf } from '../ranges.ts';
-import { type Stretch, scan } from '../scan.ts';
+import { type ScanRange, scan } from '../scan.ts';
 import type { ConsoleServices } from '../services.ts';
 import { filledText } from '../shapes.ts';
 import { withTransactionStates } from '../transaction-states.ts';
@@ -51,7 +51,7 @@ export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices
         const connected = await client();
         const found: (Found & { readonly isTransactional: boolean })[] = [];
         const places = asked.next ?? (await partitionsOf(connected, asked.topics ?? [], schemasTopic));
-        const { stretches, ...leftOut } = await stretchesOf(connected, places, asked);
+        const { stretches, ...leftOut } = await scanRangesOf(connected, places, asked);
         const scanned = await scan(connected, stretches, async (record) => {
           const described = await describedRecord(payloads, record, true);
           const place = mentionIn(described, asked.text);
@@ -73,7 +73,7 @@ export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices
 }
 
 interface Searched {
-  readonly stretches: Stretch[];
+  readonly stretches: ScanRange[];
   /** Topics that the caller may not read. */
   readonly deniedTopics: string[];
   /** Partitions whose leader does not respond. */
@@ -81,7 +81,7 @@ interface Searched {
 }
 
 /** The ranges to search, from a timestamp or an earlier search's cursor to each partition's end. Throws HttpError. */
-async function stretchesOf(
+async function scanRangesOf(
   client: Client,
   places: readonly TopicPartition[],
   { from, next }: ValueOf<typeof request>,

@@ -62,7 +62,7 @@ export class TopicHistory {
     this.moments.push(atMs);
     for (const name of this.topics.keys()) if (!topics.has(name)) this.topics.delete(name);
     for (const [name, state] of topics) this.noteTopic(atMs, name, state);
-    if (++this.untidied >= tidiedEvery) this.tidy(atMs);
+    if (++this.untidied >= tidiedEvery) this.downsample(atMs);
   }
 
   /** Null for a topic that was not seen yet. */
@@ -99,7 +99,7 @@ export class TopicHistory {
     }
   }
 
-  private tidy(atMs: number): void {
+  private downsample(atMs: number): void {
     const { longestMs, maxValues } = this.limits;
     this.untidied = 0;
     while (this.thin(atMs) > maxValues && this.stepMs < longestMs) this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);

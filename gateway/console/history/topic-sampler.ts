@@ -72,7 +72,7 @@ export class TopicSampler implements AsyncDisposable {
       this.options.history.note(Date.now(), topics);
     } catch (error) {
       // If the cluster is unavailable, sampling continues and the charts show a gap.
-      if (!isOfCluster(error)) {
+      if (!isClusterError(error)) {
         this.options.failed(error);
         return;
       }
@@ -116,7 +116,7 @@ export class TopicSampler implements AsyncDisposable {
     try {
       this.groups = await allGroups(client, false);
     } catch (error) {
-      if (!isOfCluster(error)) throw error;
+      if (!isClusterError(error)) throw error;
     }
     for (const group of this.groups) {
       for (const { topic, behind } of progressOf(group, ranges)) {
@@ -130,7 +130,7 @@ export class TopicSampler implements AsyncDisposable {
   }
 }
 
-function isOfCluster(error: unknown): boolean {
+function isClusterError(error: unknown): boolean {
   return error instanceof KafkaError || error instanceof NoResponse;
 }
 

@@ -73,7 +73,7 @@ export class MaintenanceRuns implements AsyncDisposable {
       problem: null,
     };
     this.run = { report, stop: new AbortController(), clients: [] };
-    this.ended = this.carryOut(this.run, steps);
+    this.ended = this.execute(this.run, steps);
     return report;
   }
 
@@ -95,7 +95,7 @@ export class MaintenanceRuns implements AsyncDisposable {
     await closeClients(this.run);
   }
 
-  private async carryOut(run: Run, steps: (work: NodeWork) => Promise<void>): Promise<void> {
+  private async execute(run: Run, steps: (work: NodeWork) => Promise<void>): Promise<void> {
     const { report, clients } = run;
     const { signal } = run.stop;
     const say = (text: string): void => {

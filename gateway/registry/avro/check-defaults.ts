@@ -11,7 +11,7 @@ export function checkDefaults(schema: AvroSchema, seen = new Set<AvroRecord>(), 
   else if (schema.kind === 'record' && !seen.has(schema)) {
     seen.add(schema);
     for (const { name, type, default: fallback } of schema.fields) {
-      if (fallback !== undefined && !isOf(type, fallback.value, spent))
+      if (fallback !== undefined && !conformsTo(type, fallback.value, spent))
         throw new InvalidSchema(
           `the default of field ${schema.name}.${name} has the wrong type: ${writeJson(fallback.value)}`,
         );
@@ -23,7 +23,7 @@ export function checkDefaults(schema: AvroSchema, seen = new Set<AvroRecord>(), 
 /** Defaults can be nested, and each may be tried against every branch of a union. */
 const maxSteps = 1_000_000;
 
-function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boolean {
+function conformsTo(schema: AvroSchema, value: unknown, spent: { steps: number }): boolean {
   if (++spent.steps > maxSteps) throw new InvalidSchema('defaults are nested too deeply');
   switch (schema.kind) {
     case 'null':
@@ -38,16 +38,16 @@ function isOf(schema: AvroSchema, value: unknown, spent: { steps: number }): boo
     case 'double':
       return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
     case 'array':
-      return Array.isArray(value) && value.every((each) => isOf(schema.items, each, spent));
+      return Array.isArray(value) && value.every((each) => conformsTo(schema.items, each, spent));
     case 'map':
-      return isObject(value) && Object.values(value).every((each) => isOf(schema.values, each, spent));
+      return isObject(value) && Object.values(value).every((each) => conformsTo(schema.values, each, spent));
     case 'union':
-      return schema.branches.some((branch) => isOf(branch, value, spent));
+      return schema.branches.some((branch) => conformsTo(branch, value, spent));
     case 'record':
       return (
         isObject(value) &&
         schema.fields.every(({ name, type, default: own }) =>
-          isOf(type, Object.hasOwn(value, name) ? value[name] : own?.value, spent),
+          conformsTo(type, Object.hasOwn(value, name) ? value[name] : own?.value, spent),
         )
       );
     default:

@@ -41,7 +41,7 @@ class ParsedJson implements ParsedSchema {
 
   encode(value: unknown): Uint8Array {
     const text = writeJson(value);
-    this.values.needFit(value, text.length);
+    this.values.requireValid(value, text.length);
     return Buffer.from(text);
   }
 

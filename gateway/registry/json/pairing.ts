@@ -38,7 +38,7 @@ function findPartner<Few, Many>(
       const owner = partners.get(candidate);
       if (owner !== undefined) seekers.push(owner);
       else {
-        moveAlong(candidate, triedFor, partners);
+        augmentMatching(candidate, triedFor, partners);
         return true;
       }
     }
@@ -47,7 +47,7 @@ function findPartner<Few, Many>(
 }
 
 /** Reassigns the partners along the augmenting path that ends at `free`. */
-function moveAlong(free: number, triedFor: ReadonlyMap<number, number>, partners: Map<number, number>): void {
+function augmentMatching(free: number, triedFor: ReadonlyMap<number, number>, partners: Map<number, number>): void {
   const placesOf = new Map([...partners].map(([place, owner]) => [owner, place]));
   for (let place: number | undefined = free; place !== undefined; ) {
     const seeker = triedFor.get(place)!;

@@ -1,8 +1,8 @@
 import { InvalidSchema } from '../schema-format.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { wrongKeyword } from './keywords.ts';
 import { entriesOf, isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts';
 import { boundedPattern, type Matches } from './patterns.ts';
-import { printOf } from './print.ts';
 import type { JsonReferences } from './references.ts';
 import { JsonChecks } from './value-checks.ts';
 
@@ -156,10 +156,10 @@ export class ShapeReader {
 
   private check(node: JsonObject): void {
     const wrong = this.isNew ? wrongKeyword(node, this.references.draft) : undefined;
-    if (wrong !== undefined) throw new InvalidSchema(`${this.place(wrong[0])} must be ${wrong[1]}`);
+    if (wrong !== undefined) throw new InvalidSchema(`${this.keywordPath(wrong[0])} must be ${wrong[1]}`);
   }
 
-  private place(keyword: string): string {
+  private keywordPath(keyword: string): string {
     return [...this.path, keyword].join('/');
   }
 
@@ -297,7 +297,7 @@ export class ShapeReader {
 
   private combined(node: JsonObject, keyword: string, by: CombinedPart['by']): Part {
     const all = this.list(node, keyword);
-    const members = [...new Map(all.map((each) => [printOf(each.source.schema), each])).values()];
+    const members = [...new Map(all.map((each) => [fingerprintOf(each.source.schema), each])).values()];
     return { kind: 'combined', by, members, isSingle: all.length === 1 };
   }
 
@@ -322,7 +322,7 @@ export class ShapeReader {
     const schema = this.references.find(reference, from);
     if (schema !== undefined) return { kind: 'reference', target: this.targetOf(schema, reference) };
     if (/^https?:/.test(reference)) return { kind: 'elsewhere', address: reference };
-    if (this.isNew) throw new InvalidSchema(`${this.place('$ref')}: there is no schema ${reference}`);
+    if (this.isNew) throw new InvalidSchema(`${this.keywordPath('$ref')}: there is no schema ${reference}`);
     return { kind: 'missing' };
   }
 

@@ -2,11 +2,11 @@ import { InvalidSchema, Steps } from '../schema-format.ts';
 import { unreadableArray } from './arrays.ts';
 import { Run } from './check-run.ts';
 import type { Comparing, Reasons } from './comparing.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { narrowerLimits } from './limits.ts';
 import { unreadableObject } from './objects.ts';
 import { canPair } from './pairing.ts';
 import type { Matches } from './patterns.ts';
-import { printOf } from './print.ts';
 import type { CombinedPart, Shape } from './shape.ts';
 
 /** More reasons would not help to correct a schema, and there may be very many. */
@@ -179,9 +179,9 @@ class Comparison implements Comparing {
 
   private listed(now: readonly unknown[], then: readonly unknown[], path: string): Reasons {
     this.steps.take(now.length + then.length);
-    const accepted = new Set(now.map(printOf));
-    if (then.every((value) => accepted.has(printOf(value)))) return [];
-    const before = new Set(then.map(printOf));
+    const accepted = new Set(now.map(fingerprintOf));
+    if (then.every((value) => accepted.has(fingerprintOf(value)))) return [];
+    const before = new Set(then.map(fingerprintOf));
     const errorType = accepted.isSubsetOf(before) ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED';
     return this.wrong(errorType, `${path}/enum`, 'lacks values of the old schema');
   }
@@ -219,7 +219,7 @@ type Limited = Extract<Shape, { limits: object }>;
 
 /** Identifies a shape by its kind and source schema. */
 function keyOf({ kind, source }: Shape): string {
-  return `${kind} ${printOf(source.schema)}`;
+  return `${kind} ${fingerprintOf(source.schema)}`;
 }
 
 /** A superset of the accepted values, if the schema enumerates them. */

@@ -1,9 +1,9 @@
 import { InvalidSchema } from '../schema-format.ts';
 import { type JsonCheck, Seen } from './check-run.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { entriesOf, isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts';
 import { isNumber, isWhole, type JsonNumber } from './numbers.ts';
 import type { Matches } from './patterns.ts';
-import { printOf } from './print.ts';
 import type { JsonReferences } from './references.ts';
 import { limitChecks } from './value-limits.ts';
 
@@ -151,7 +151,9 @@ export class JsonChecks {
     if (isSchema(contains)) checks.push(this.containing(contains, schema));
     if (uniqueItems === true)
       checks.push(
-        ofLists((value) => (new Set(value.map(printOf)).size < value.length ? 'must have no duplicate items' : null)),
+        ofLists((value) =>
+          new Set(value.map(fingerprintOf)).size < value.length ? 'must have no duplicate items' : null,
+        ),
       );
     return checks;
   }
@@ -270,8 +272,8 @@ function typeOf(value: unknown): string {
 }
 
 function oneOf(values: readonly unknown[], misfit: string): JsonCheck {
-  const texts = new Set(values.map(printOf));
-  return (value) => (texts.has(printOf(value)) ? null : misfit);
+  const texts = new Set(values.map(fingerprintOf));
+  return (value) => (texts.has(fingerprintOf(value)) ? null : misfit);
 }
 
 function requires(names: readonly unknown[]): JsonCheck {

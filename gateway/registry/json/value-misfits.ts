@@ -47,7 +47,7 @@ export class TimedValueCheck {
   }
 
   /** Throws HttpError unless the value is valid. `length` is the length of its JSON text. */
-  needFit(value: unknown, length: number): void {
+  requireValid(value: unknown, length: number): void {
     const work = (): string | null => {
       this.check ??= valueCheck(this.schema, this.dependencies);
       return this.check(value);

@@ -12,7 +12,7 @@ import { fromBytes } from '../embedded.ts';
 import { consumerSettings, maxWaitMs, newConsumer } from './consumer-settings.ts';
 import { type Consumer, type Consumers, type ReadLimits, usualReadLimits } from './consumers.ts';
 import { contentTypeOf, formatOf } from './content-type.ts';
-import { needGroupRead, needTopicRead } from './read-permissions.ts';
+import { requireGroupRead, requireTopicRead } from './read-permissions.ts';
 import { compileTopicPattern } from './topic-pattern.ts';
 import type { RestServices } from './topics.ts';
 
@@ -37,7 +37,7 @@ export function consumerRoutes(
 ): Route[] {
   const found: Find = async (call) => {
     const consumer = consumers.get(call.part('group'), call.part('instance'), Caller.current!);
-    if (hasMoved(consumer)) await needGroupRead(await services.client(), consumer.settings.group);
+    if (hasMoved(consumer)) await requireGroupRead(await services.client(), consumer.settings.group);
     consumer.connection.renew();
     return consumer;
   };
@@ -155,7 +155,7 @@ async function read(
   const response = await consumer.inTurn(async () => {
     const records = await consumer.read(timeoutMs, limits);
     try {
-      if (hasMoved(consumer)) await needTopicRead(await services.client(), records);
+      if (hasMoved(consumer)) await requireTopicRead(await services.client(), records);
     } catch (error) {
       consumer.putBack(records);
       throw error;
@@ -203,7 +203,7 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
         const offsets = (await call.body())?.offsets;
         // This API expects the offset of the last record that was read, not the next one.
         const next = offsets?.map((each) => ({ ...each, offset: each.offset + 1 }));
-        if (hasMoved(consumer)) await needTopicRead(await services.client(), next ?? consumer.assignments);
+        if (hasMoved(consumer)) await requireTopicRead(await services.client(), next ?? consumer.assignments);
         await consumer.inTurn(() => consumer.commit(next));
         return [];
       },

@@ -114,7 +114,7 @@ export class Consumer {
 
   /** Stops after the record that reaches a limit. */
   async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ReadRecord[]> {
-    const reader = this.#needReader();
+    const reader = this.#requireReader();
     const taken: ReadRecord[] = [];
     let bytes = 0;
     let waitMs = maxWaitMs;
@@ -133,7 +133,7 @@ export class Consumer {
 
   /** Seeks back, so that the next read returns these records again. */
   putBack(records: readonly ReadRecord[]): void {
-    const reader = this.#needReader();
+    const reader = this.#requireReader();
     const firsts = new Map(records.toReversed().map((record) => [partitionName(record), record]));
     for (const partition of reader.assigned) {
       const first = firsts.get(partitionName(partition));
@@ -142,11 +142,11 @@ export class Consumer {
   }
 
   commit(offsets: readonly CommittedOffset[] | undefined): Promise<void> {
-    return this.#needReader().commit(offsets);
+    return this.#requireReader().commit(offsets);
   }
 
   seek(partition: TopicPartition, to: number | Place): void {
-    const reader = this.#needReader();
+    const reader = this.#requireReader();
     const name = partitionName(partition);
     if (!this.assignments.some((each) => partitionName(each) === name))
       throw new HttpError(40903, `Illegal state: No current assignment for partition ${name}`);
@@ -163,7 +163,7 @@ export class Consumer {
     }
   }
 
-  #needReader(): RecordReader {
+  #requireReader(): RecordReader {
     if (this.#reader === null)
       throw new HttpError(40903, 'Consumer is not subscribed to any topics or assigned any partitions');
     return this.#reader;
@@ -188,11 +188,11 @@ export class Consumers implements AsyncDisposable {
     caller: Consumer['creator'],
     connect: () => Promise<LastingClient>,
   ): Promise<void> {
-    this.#needRoom(settings, caller);
+    this.#requireCapacity(settings, caller);
     const consumer = new Consumer(await connect(), caller, settings);
     try {
       // Other consumers may have been created meanwhile.
-      this.#needRoom(settings, caller);
+      this.#requireCapacity(settings, caller);
     } catch (error) {
       await consumer.close();
       throw error;
@@ -200,7 +200,7 @@ export class Consumers implements AsyncDisposable {
     this.#all.set(keyOf(settings.group, settings.name), consumer);
   }
 
-  #needRoom({ group, name }: ConsumerSettings, { owner }: Consumer['creator']): void {
+  #requireCapacity({ group, name }: ConsumerSettings, { owner }: Consumer['creator']): void {
     if (this.#all.has(keyOf(group, name)))
       throw new HttpError(40902, 'Consumer with specified consumer ID already exists in the specified consumer group.');
     const own = [...this.#all.values()].filter(({ creator }) => creator.owner === owner).length;

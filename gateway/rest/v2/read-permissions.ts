@@ -9,13 +9,13 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 
 /** A heartbeat needs Read on the group, and changes nothing for a member that does not exist. */
-export async function needGroupRead(client: Client, group: string): Promise<void> {
+export async function requireGroupRead(client: Client, group: string): Promise<void> {
   const request = { groupId: group, generationId: -1, memberId: '' };
   const { errorCode: code } = await client.call(apiKey.Heartbeat, request, { coordinatorOf: { group } });
   if (code === errorCode.GROUP_AUTHORIZATION_FAILED) throw new KafkaError(code, `group ${group}`);
 }
 
-export async function needTopicRead(client: Client, places: readonly { readonly topic: string }[]): Promise<void> {
+export async function requireTopicRead(client: Client, places: readonly { readonly topic: string }[]): Promise<void> {
   const [denied] = await unreadableTopics(client, places);
   if (denied !== undefined) throw new KafkaError(errorCode.TOPIC_AUTHORIZATION_FAILED, `topic ${denied}`);
 }

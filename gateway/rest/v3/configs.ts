@@ -108,7 +108,7 @@ function routesOfAll(services: RestServices): Route[] {
       handle: ofCluster(services, async (request) => {
         const { data, validate_only: validateOnly = false } = await request.call.body();
         const changes = data.map(({ topic_name: name, configs }) => ({ name, ...changesOf(configs), validateOnly }));
-        for (const { name, ...change } of changes) await needKnown(request, topics, name, change);
+        for (const { name, ...change } of changes) await requireKnownConfigs(request, topics, name, change);
         const failures: object[] = [];
         for (const { name, ...change } of changes) {
           const error = await errorTo(() => alterConfigs(request.client, { type: topics.type, name }, change));
@@ -125,7 +125,7 @@ function routesOf(services: RestServices, configured: Configured): Route[] {
   const { path, type, nameIn } = configured;
   const change = async (request: ClusterCall, changes: ConfigChanges): Promise<Reply> => {
     const name = nameIn(request);
-    await needKnown(request, configured, name, changes);
+    await requireKnownConfigs(request, configured, name, changes);
     await alterConfigs(request.client, { type, name }, changes);
     return new Reply(204, null);
   };
@@ -191,7 +191,7 @@ function changesOf(data: readonly ValueOf<typeof entry>[]): Required<Pick<Config
 }
 
 /** Rejects unknown config names, which brokers would accept and ignore. Throws HttpError. */
-async function needKnown(
+async function requireKnownConfigs(
   request: ClusterCall,
   configured: Configured,
   resource: string,

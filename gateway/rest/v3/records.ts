@@ -10,7 +10,7 @@ import { bytesOfBase64, maxProduceBytes } from '../embedded.ts';
 import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { encodedData, recordData } from './record-data.ts';
-import { type Begun, responsesInOrder } from './responses-in-order.ts';
+import { type PendingResponse, responsesInOrder } from './responses-in-order.ts';
 import { type ClusterCall, ofCluster } from './services.ts';
 
 const maxEntries = 10_000;
@@ -90,7 +90,7 @@ async function writeStream(services: RestServices, request: ClusterCall): Promis
   const first = await objects.next();
   if (first.done === true) throw new HttpError(422, 'Payload error. Null input provided. Data is required.');
   const producer = await services.producer();
-  const begin = async (json: string): Promise<Begun<Response>> => {
+  const begin = async (json: string): Promise<PendingResponse<Response>> => {
     await producer.room();
     const { response } = await write(services, request, producer, () => recordIn(json));
     return { response: response.finally(() => hold(-json.length)), size: json.length };

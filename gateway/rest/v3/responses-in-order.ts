@@ -1,5 +1,5 @@
 /** Work on one item. It may still run when the next item begins. */
-export interface Begun<Response> {
+export interface PendingResponse<Response> {
   readonly response: Promise<Response>;
   readonly size: number;
 }
@@ -24,7 +24,7 @@ interface Waiting<Response> {
  */
 export async function* responsesInOrder<Item, Response>(
   items: AsyncIterable<Item>,
-  begin: (item: Item) => Promise<Begun<Response>>,
+  begin: (item: Item) => Promise<PendingResponse<Response>>,
   limits: InOrderLimits,
 ): AsyncGenerator<Response[], void, void> {
   const line = new Line<Response>(limits);
@@ -59,7 +59,10 @@ class Line<Response> {
     return this.#change.promise;
   }
 
-  async beginAll<Item>(items: AsyncIterable<Item>, begin: (item: Item) => Promise<Begun<Response>>): Promise<void> {
+  async beginAll<Item>(
+    items: AsyncIterable<Item>,
+    begin: (item: Item) => Promise<PendingResponse<Response>>,
+  ): Promise<void> {
     try {
       for await (const item of items) {
         while (this.#isFull && !this.#isClosed) await this.changed;
@@ -103,7 +106,7 @@ class Line<Response> {
     return this.#waiting.length >= maxItems || (this.#waiting.length > 0 && this.#size >= maxSize);
   }
 
-  #add({ response, size }: Begun<Response>): void {
+  #add({ response, size }: PendingResponse<Response>): void {
     const entry: Waiting<Response> = { size, result: undefined };
     this.#waiting.push(entry);
     this.#size += size;

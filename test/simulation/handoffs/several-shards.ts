@@ -211,7 +211,7 @@ export class SeveralShards implements ShardThreads {
       life,
       hasImage: false,
       shard: this.#factory.make({ index, clock, disk, defer, connect, askForCheckpoints }),
-      commands: new Port(clock, delayMs, (command) => this.#obey(thread, command)),
+      commands: new Port(clock, delayMs, (command) => this.#handleCommand(thread, command)),
       reports: new Port(this.#coordinator.environment.clock, delayMs, (report) => {
         if (this.#threads[index] === thread) this.#reported(index, report);
       }),
@@ -226,7 +226,7 @@ export class SeveralShards implements ShardThreads {
   }
 
   /** As in workers/shard.ts. */
-  #obey(thread: Thread, command: Command): void {
+  #handleCommand(thread: Thread, command: Command): void {
     const { shard, reports } = thread;
     switch (command.kind) {
       case 'segments':
@@ -249,7 +249,7 @@ export class SeveralShards implements ShardThreads {
         shard.recover(command.directoryIds);
         break;
       default:
-        shard.handoffs.obey(command, (report) => reports.post(structuredClone(report)));
+        shard.handoffs.handleCommand(command, (report) => reports.post(structuredClone(report)));
     }
   }
 

@@ -1,4 +1,4 @@
-import { type HostLineEvents, type ProbeConnection, probeIntervalMs } from '../../../engine/base/host-line.ts';
+import { type ProbeConnection, type ProbeConnectionEvents, probeIntervalMs } from '../../../engine/base/host-line.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 
@@ -21,7 +21,7 @@ export class SimulatedLine implements ProbeConnection {
   private readonly world: LineWorld;
   private readonly from: ProcessLife;
   private readonly to: number;
-  private readonly events: HostLineEvents;
+  private readonly events: ProbeConnectionEvents;
   /** The process at the other end, once the connection is open. */
   private target: ProcessLife | null = null;
   private acknowledgedMs = 0;
@@ -31,7 +31,7 @@ export class SimulatedLine implements ProbeConnection {
   private isOver = false;
   private isClosed = false;
 
-  constructor(world: LineWorld, from: ProcessLife, to: number, events: HostLineEvents) {
+  constructor(world: LineWorld, from: ProcessLife, to: number, events: ProbeConnectionEvents) {
     this.world = world;
     this.from = from;
     this.to = to;

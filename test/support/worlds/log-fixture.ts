@@ -53,7 +53,7 @@ const noDecompress = (): never => {
 const noCompression: Compression = {
   decompress: noDecompress,
   decompressOldLz4: noDecompress,
-  decompressBriefly: noDecompress,
+  decompressBounded: noDecompress,
   compress: () => Promise.reject(new Error('no codec here')),
 };
 

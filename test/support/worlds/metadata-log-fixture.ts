@@ -120,7 +120,7 @@ const noDecompress = (): Uint8Array => {
 const noCompression = {
   decompress: noDecompress,
   decompressOldLz4: noDecompress,
-  decompressBriefly: noDecompress,
+  decompressBounded: noDecompress,
   compress: (): Promise<Uint8Array> => Promise.reject(new Error('the metadata log is never compressed')),
 };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileMisfits } from '../../../gateway/payload-checks/compile.ts';
+import { compileValidator } from '../../../gateway/payload-checks/compile.ts';
 import { parseAvro } from '../../../gateway/registry/avro/format.ts';
 import { parseProtobuf } from '../../../gateway/registry/protobuf/format.ts';
 import type { Dependency } from '../../../gateway/registry/schema-format.ts';
@@ -17,7 +17,7 @@ function misfitsOf(schemaType: SchemaType, schema: Given, others: Readonly<Recor
   const dependencies = Object.entries(others).map(
     ([name, text]): Dependency => ({ name, schemaType, schema: textOf(text), references: [] }),
   );
-  const find = compileMisfits({ schemaType, schema: textOf(schema), references: [] }, dependencies);
+  const find = compileValidator({ schemaType, schema: textOf(schema), references: [] }, dependencies);
   return (content: Uint8Array | string, indexes: Buffer | null = null) => find(Buffer.from(content), indexes);
 }
 
@@ -236,5 +236,5 @@ test('a schema with very many properties is validated like any other', () => {
 test('fully encrypted payloads are accepted', () => {
   const encodingRules = [{ name: 'all', type: 'ENCRYPT_PAYLOAD' }];
   const content = { schemaType: 'AVRO', schema: '"int"', references: [], ruleSet: { encodingRules } } as const;
-  assert.equal(compileMisfits(content, [])(Buffer.from('secret'), null), null);
+  assert.equal(compileValidator(content, [])(Buffer.from('secret'), null), null);
 });

@@ -205,10 +205,10 @@ test('without inflate.c, small batches are decompressed in TypeScript', async ()
   for (const name of codecs) {
     const codec = compressionCodec[name];
     const deflated = await plainCompression.compress(codec, small, undefined);
-    assert.deepEqual(Buffer.from(plainCompression.decompressBriefly(codec, deflated)), small);
+    assert.deepEqual(Buffer.from(plainCompression.decompressBounded(codec, deflated)), small);
     const larger = await plainCompression.compress(codec, large, undefined);
     assert.equal(
-      outcome(() => plainCompression.decompressBriefly(codec, larger)),
+      outcome(() => plainCompression.decompressBounded(codec, larger)),
       'too-large',
     );
   }

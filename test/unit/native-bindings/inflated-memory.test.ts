@@ -12,7 +12,7 @@ const secret = Buffer.from('another client sent this');
 const kinds = [
   ['native', compression],
   ['plain', plainCompression],
-  ['brief', { ...compression, decompress: (codec, bytes) => compression.decompressBriefly(codec, bytes) }],
+  ['brief', { ...compression, decompress: (codec, bytes) => compression.decompressBounded(codec, bytes) }],
 ] as const satisfies readonly (readonly [string, Compression])[];
 
 function lz4Frame(blocks: readonly Uint8Array[], flags = 0x60, blockDescriptor = 0x40): Uint8Array {

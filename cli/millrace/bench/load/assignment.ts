@@ -14,22 +14,22 @@ export interface ClientSet {
 export function assignThreads(workload: Workload, all: readonly LoadPartition[], maxThreads: number): ClientSet[][] {
   const topics = [...Map.groupBy(all, ({ topic }) => topic).values()];
   const parts = gcd(topics.length, gcd(workload.producers, workload.consumers));
-  const producersByPart = dealt([...Array(workload.producers).keys()], parts);
+  const producersByPart = splitRoundRobin([...Array(workload.producers).keys()], parts);
   const consumers = workload.consumers / parts;
-  const sets = dealt(topics, parts).flatMap((own, part) => {
+  const sets = splitRoundRobin(topics, parts).flatMap((own, part) => {
     // Every thread gets its share of each leader's partitions.
     const partitions = own.flat().sort((a, b) => a.leader - b.leader);
     const count = Math.min(Math.ceil(maxThreads / parts), partitions.length, producersByPart[part].length, consumers);
-    const producers = dealt(producersByPart[part], count);
-    return dealt(partitions, count).map((share, index) => {
+    const producers = splitRoundRobin(producersByPart[part], count);
+    return splitRoundRobin(partitions, count).map((share, index) => {
       return { partitions: share, producers: producers[index], consumers: Math.ceil((consumers - index) / count) };
     });
   });
-  return dealt(sets, maxThreads);
+  return splitRoundRobin(sets, maxThreads);
 }
 
 /** Distributes the items round-robin over at most `count` lists. */
-export function dealt<T>(items: readonly T[], count: number): T[][] {
+export function splitRoundRobin<T>(items: readonly T[], count: number): T[][] {
   return [...Map.groupBy(items, (_, index) => index % count).values()];
 }
 

@@ -1,7 +1,7 @@
 /** One thread's share of a round: it produces to its own partitions, and consumes the same ones. */
 import { KnownCluster } from '../../../../client/cluster.ts';
 import { clientSettings } from '../../../kit/connect.ts';
-import { type ClientSet, dealt } from './assignment.ts';
+import { type ClientSet, splitRoundRobin } from './assignment.ts';
 import type { PrebuiltBatches } from './batches.ts';
 import { LoadConsumer } from './consumer.ts';
 import type { Buckets } from './histogram.ts';
@@ -124,7 +124,7 @@ export class ThreadRound {
       }
       const [{ topic }] = set.partitions;
       for (const [index, ledger] of tally.ledgers.entries()) {
-        for (const own of dealt(slots, set.consumers)) {
+        for (const own of splitRoundRobin(slots, set.consumers)) {
           const membership = workload.hasGroups ? new LoadMembership(cluster, groupOf(topic, index), topic) : null;
           this.consumers.push(new LoadConsumer(context, ledger, own, membership));
         }

@@ -12,12 +12,12 @@ import { type Table, tablesOf } from './tables.ts';
 const logarithmicFrom = 30;
 const maxTimelinePoints = 1000;
 
-export interface Picture {
+export interface RenderedChart {
   readonly title: string;
   readonly svg: string;
 }
 
-export function picturesOf(report: BenchReport, tables: readonly Table[] = tablesOf(report)): Picture[] {
+export function renderCharts(report: BenchReport, tables: readonly Table[] = tablesOf(report)): RenderedChart[] {
   const ratios = tables
     .filter(({ verdicts }) => verdicts.length > 0)
     .map((table) => {

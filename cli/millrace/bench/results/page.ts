@@ -1,6 +1,6 @@
 /** A report as one HTML page, without scripts or references to other files. */
 import { countText } from '../../../../operations/count-text.ts';
-import { picturesOf } from './charts.ts';
+import { renderCharts } from './charts.ts';
 import { Markup, markup } from './markup.ts';
 import type { BenchReport } from './report.ts';
 import { factsOf, findingsOf, overallVerdict, type Table, tablesOf, warningsOf } from './tables.ts';
@@ -47,7 +47,7 @@ export function pageOf(report: BenchReport, significance?: Significance): string
 <ul>${list('failure', report.failures)}</ul>
 <p class="verdict">${overallVerdict(tables) ?? report.clusters.map(({ name }) => name).join(' and ')}</p>
 <ul>${tables.map((table) => markup`<li><b>${table.title}:</b> ${findingsOf(table)}</li>`)}${list('note', caveats)}</ul>
-<div class="grid">${picturesOf(report, tables).map(({ svg }) => new Markup(svg))}</div>
+<div class="grid">${renderCharts(report, tables).map(({ svg }) => new Markup(svg))}</div>
 <ul>${list('warning', warnings)}</ul>
 <div class="grid">${tables.map(sectionOf)}</div>
 <ul>${list('facts', factsOf(report))}</ul>

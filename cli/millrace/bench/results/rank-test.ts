@@ -17,7 +17,7 @@ export function rankTest(a: readonly number[], b: readonly number[]): number {
 }
 
 /** The smallest possible p-value for these sample sizes, reached when the samples do not overlap. */
-export function smallestChance(aCount: number, bCount: number): number {
+export function minPValue(aCount: number, bCount: number): number {
   const ranks = Array.from({ length: aCount + bCount }, (_, index) => index);
   return rankTest(ranks.slice(0, aCount), ranks.slice(aCount));
 }

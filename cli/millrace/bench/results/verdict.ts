@@ -1,7 +1,7 @@
 /** Whether two sets of rounds differ by more than their noise. */
 
 import { lowerIsBetter, type Spread, spread } from './figures.ts';
-import { rankTest, smallestChance } from './rank-test.ts';
+import { minPValue, rankTest } from './rank-test.ts';
 import type { Measurement } from './report.ts';
 import { summaryOf, valuesOf } from './summary.ts';
 import { welchTest } from './welch-test.ts';
@@ -62,7 +62,7 @@ export function judge(
   const [mayBeHigher, mayBeLower] = [above(ratio) > large.alpha, 1 - above(1 / ratio) > large.alpha];
   const mayBeWorse = isLowerBetter ? mayBeHigher : mayBeLower;
   // Rounds that are too few for a verdict can still exclude a large regression.
-  if (smallestChance(a.length, b.length) > alpha) return { ...facts, verdict: 'unclear', mayBeWorse };
+  if (minPValue(a.length, b.length) > alpha) return { ...facts, verdict: 'unclear', mayBeWorse };
   // With five rounds, one that overlaps defeats the rank test, and one outlier defeats the t-test, so either may decide.
   const chance = Math.min(facts.chance, 2 * (change > 0 ? 1 - above(1) : above(1)));
   if (chance <= alpha && change !== 0 && Math.abs(change) >= threshold) {

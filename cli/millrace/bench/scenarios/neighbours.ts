@@ -32,10 +32,10 @@ export async function measureNeighbours(
   { only = tenantNames, intensity }: NeighbourFlags,
 ): Promise<void> {
   await runner.add({ name: 'A small topic alone', kind: 'end-to-end', workload });
-  for (const name of new Set(only)) await measureBeside(runner, tenants[name], intensity);
+  for (const name of new Set(only)) await measureWithTenant(runner, tenants[name], intensity);
 }
 
-async function measureBeside(runner: Runner, tenant: Tenant, intensity: number): Promise<void> {
+async function measureWithTenant(runner: Runner, tenant: Tenant, intensity: number): Promise<void> {
   const { targets, warnings } = runner.session;
   const name = `Beside ${tenant.title}${intensity === 1 ? '' : `, at intensity ${intensity}`}`;
   const rate = intensity * tenant.rate;

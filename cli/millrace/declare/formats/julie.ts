@@ -11,7 +11,7 @@ export function isJulie(root: Field): boolean {
 }
 
 /** Notes the ignored sections, which target services other than brokers and the schema registry. */
-function leaveOut(fields: Readonly<Record<string, Field>>, declared: Declared): void {
+function noteIgnored(fields: Readonly<Record<string, Field>>, declared: Declared): void {
   for (const field of Object.values(fields)) {
     if (!field.isAbsent)
       declared.notes.push(`${field.place}: ${field.name} is left out, and no ACLs are created for it`);
@@ -48,7 +48,7 @@ function readPlatform(platform: Field, declared: Declared): void {
   );
   const { instances, rbac } = schema_registry.only('instances', 'rbac');
   const { quotas, ...ofBrokers } = kafka.only('quotas', 'instances', 'rbac');
-  for (const fields of [others, { rbac }, ofBrokers]) leaveOut(fields, declared);
+  for (const fields of [others, { rbac }, ofBrokers]) noteIgnored(fields, declared);
   for (const instance of instances.list()) readRegistry(instance, declared);
   for (const quota of quotas.list()) {
     const { principal, ...limits } = quota.only(
@@ -66,7 +66,7 @@ function readPlatform(platform: Field, declared: Declared): void {
 function readProject(project: Field, above: string, declared: Declared): void {
   const own = ['name', 'topics', 'consumers', 'producers', 'streams', 'connectors'] as const;
   const { rbac, ksql, schemas, zookeepers, ...fields } = project.only(...own, 'rbac', 'ksql', 'schemas', 'zookeepers');
-  leaveOut({ rbac, ksql, schemas, zookeepers }, declared);
+  noteIgnored({ rbac, ksql, schemas, zookeepers }, declared);
   const prefix = `${above}${fields.name.text()}.`;
   for (const topic of fields.topics.list()) {
     const dataType = topic.get('dataType').optionalText();
@@ -78,7 +78,7 @@ function readProject(project: Field, above: string, declared: Declared): void {
   let connectors = fields.connectors;
   if (connectors.isMap) {
     const { access_control, ...others } = connectors.only('access_control', 'artefacts', 'artifacts');
-    leaveOut(others, declared);
+    noteIgnored(others, declared);
     connectors = access_control;
   }
   for (const connector of connectors.list()) readConnector(connector, declared);

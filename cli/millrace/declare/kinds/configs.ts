@@ -145,11 +145,11 @@ function withLoss(change: Difference, values: Edit['values'], before: readonly S
 function declarable(own: readonly Setting[]): Setting[] {
   const isOfDrain = ({ name, value }: Setting): boolean =>
     name === 'cordoned.log.dirs' && (value === '*' || value === '');
-  const isManaged = (each: Setting): boolean => ofMoves.test(each.name) || isOfDrain(each) || isOfMirror(each.name);
+  const isManaged = (each: Setting): boolean => ofMoves.test(each.name) || isOfDrain(each) || isMirrorKey(each.name);
   return own.filter((each) => each.value !== null && !isManaged(each));
 }
 
-function isOfMirror(key: string): boolean {
+function isMirrorKey(key: string): boolean {
   return [mirrorNameKey, mirrorStartKey, sourceTopicIdKey, sourceEpochKey].includes(key) || isMirrorConfig(key);
 }
 
@@ -231,7 +231,7 @@ export function exportedSettings(own: readonly Setting[]): { configs?: Map<strin
 async function exportOwners({ client, note }: Sources, owner: Owner, names: readonly string[]) {
   const exported = new Map<string, object>();
   for (const [name, own] of await ownSettings(client, owner, names)) {
-    const hidden = own.filter((each) => each.value === null && !isOfMirror(each.name));
+    const hidden = own.filter((each) => each.value === null && !isMirrorKey(each.name));
     for (const each of hidden) note(`${each.name} of ${owner} ${name} is hidden and left out`);
     if (declarable(own).length > 0) exported.set(name, exportedSettings(own));
   }

@@ -5,7 +5,7 @@ import type { AssignedPartitions, AssignmentTask } from './types.ts';
  * For members that all subscribe to the same topics. Each has a quota, and keeps its partitions up to that. Members
  * with room then get the remaining partitions, in the members' order; those without an owner are given away first.
  */
-export function assignAlike(task: AssignmentTask, topicIds: readonly string[]): Map<string, AssignedPartitions> {
+export function assignHomogeneous(task: AssignmentTask, topicIds: readonly string[]): Map<string, AssignedPartitions> {
   const places = new PartitionOwners(task, topicIds);
   const { sizes } = places;
   const quotas = quotasOf(places);

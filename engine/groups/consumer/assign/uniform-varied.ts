@@ -17,7 +17,7 @@ interface Topic {
  * For members that subscribe to different topics. Each keeps what it had. Members with the lowest load get the free
  * partitions. Then partitions move from members with many to members with few, as long as that helps.
  */
-export function assignVaried(task: AssignmentTask): Map<string, AssignedPartitions> {
+export function assignHeterogeneous(task: AssignmentTask): Map<string, AssignedPartitions> {
   const topics = topicsOf(task).sort(scarcestFirst);
   const places = new PartitionOwners(
     task,

@@ -1,6 +1,6 @@
 import type { AssignedMember, AssignmentTask, Assignor } from './types.ts';
-import { assignAlike } from './uniform-alike.ts';
-import { assignVaried } from './uniform-varied.ts';
+import { assignHomogeneous } from './uniform-alike.ts';
+import { assignHeterogeneous } from './uniform-varied.ts';
 
 /**
  * `uniform`: members get equal numbers of partitions, as far as their subscriptions allow, and keep as many of their
@@ -9,10 +9,12 @@ import { assignVaried } from './uniform-varied.ts';
 export const assignUniformly: Assignor = (task) => {
   const [first] = task.members;
   if (first === undefined) return new Map();
-  return subscribeAlike(task, first) ? assignAlike(task, [...first.subscribed]) : assignVaried(task);
+  return hasHomogeneousSubscriptions(task, first)
+    ? assignHomogeneous(task, [...first.subscribed])
+    : assignHeterogeneous(task);
 };
 
-function subscribeAlike({ members }: AssignmentTask, { subscribed }: AssignedMember): boolean {
+function hasHomogeneousSubscriptions({ members }: AssignmentTask, { subscribed }: AssignedMember): boolean {
   const known = new Set([subscribed]);
   return members.every(({ subscribed: own }) => {
     if (known.has(own)) return true;

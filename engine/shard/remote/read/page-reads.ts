@@ -219,19 +219,19 @@ export class PageReads {
   private addAborted(read: Read, page: ReadPage): void {
     const { log } = read.partition;
     if (page.upTo <= read.offset) this.refused(read, 'busy');
-    else if (page.markersFrom < 0) this.land(read, page);
+    else if (page.markersFrom < 0) this.storePage(read, page);
     else {
       log.abortedTransactions(page.markersFrom, page.upTo, (error, local) => {
         if (!this.isCurrent(read)) this.end(read);
         // Local retention has deleted markers meanwhile, which the next try finds in the tier.
         else if (log.localLogStartOffset > page.markersFrom || log !== read.partition.log) this.refused(read, 'busy');
         else if (error !== null) this.failed(read, read.partition.readFailed(error));
-        else this.land(read, { ...page, aborted: [...page.aborted, ...local] });
+        else this.storePage(read, { ...page, aborted: [...page.aborted, ...local] });
       });
     }
   }
 
-  private land(read: Read, { bytes, upTo, hasDelayMarks, aborted }: ReadPage): void {
+  private storePage(read: Read, { bytes, upTo, hasDelayMarks, aborted }: ReadPage): void {
     const { partition, of, maxBytes, runBytes } = read;
     // The first batch may have been too large for that memory.
     const into = bytes.buffer instanceof SharedArrayBuffer ? read.into : null;
@@ -247,7 +247,7 @@ export class PageReads {
       sizeBytes: (into?.length ?? bytes.buffer.byteLength + 1024) + 64 * aborted.length,
       dropped: () => {
         of.pages.delete(page);
-        this.slab.giveBack(into);
+        this.slab.free(into);
       },
     };
     if (of.pages.size >= maxPages) this.cache.drop(of.pages.values().next().value!);
@@ -298,7 +298,7 @@ export class PageReads {
   }
 
   private freeMemory(read: Read): void {
-    this.slab.giveBack(read.into);
+    this.slab.free(read.into);
     read.into = null;
   }
 

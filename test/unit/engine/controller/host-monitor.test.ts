@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HostLineEvents, ProbeConnection } from '../../../../engine/base/host-line.ts';
+import type { ProbeConnection, ProbeConnectionEvents } from '../../../../engine/base/host-line.ts';
 import { handshakeLimits } from '../../../../engine/base/io-limits.ts';
 import { HostMonitor } from '../../../../engine/controller/host-monitor.ts';
 import type { BrokerState, ControllerState } from '../../../../engine/metadata/image/states.ts';
@@ -10,14 +10,14 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 /** Its probes are acknowledged each second, until `cutMs`. */
 class Line implements ProbeConnection {
-  readonly events: HostLineEvents;
+  readonly events: ProbeConnectionEvents;
   isClosed = false;
   probes = 0;
   cutMs = Number.POSITIVE_INFINITY;
   private readonly clock: SteppedClock;
   private openedMs = 0;
 
-  constructor(clock: SteppedClock, events: HostLineEvents) {
+  constructor(clock: SteppedClock, events: ProbeConnectionEvents) {
     this.clock = clock;
     this.events = events;
   }

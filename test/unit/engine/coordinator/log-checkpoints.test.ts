@@ -45,7 +45,7 @@ async function release({ kinds, held }: HoldingDisk): Promise<void> {
 }
 
 /** The logs listed in a checkpoint file, or undefined if it is unreadable. */
-async function authenticates(disk: HoldingDisk['disk'], file: string): Promise<string[] | undefined> {
+async function logsIn(disk: HoldingDisk['disk'], file: string): Promise<string[] | undefined> {
   const logs: string[] = [];
   const bytes = await new DiskCalls(disk).readFile(file, 1000);
   return parseOffsetCheckpoint(bytes, (topic, partition) => logs.push(`${topic}-${partition}`)) ? logs : undefined;
@@ -64,7 +64,7 @@ test('checkpoint writes during log discovery wait until the files have been read
   await release(holding);
   await Promise.all([finding, writing]);
   assert.equal(metadata.runtime.logStartOffset(0), 7);
-  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.logStartOffset), ['t-0']);
+  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.logStartOffset), ['t-0']);
 });
 
 test("an empty checkpoint file, like that of Apache Kafka's cleaner, causes no warning", async () => {
@@ -132,8 +132,8 @@ test("a topic deleted between two checkpoint writes leaves no entry under anothe
   writer.createTopic({ ...plain, name: 'next', id: otherId }, [partitionState()]);
   await release(holding);
   await writing;
-  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.recoveryPoint), ['gone-0', 'gone-1']);
-  assert.deepEqual(await authenticates(holding.disk, checkpointFileNames.highWatermark), []);
+  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.recoveryPoint), ['gone-0', 'gone-1']);
+  assert.deepEqual(await logsIn(holding.disk, checkpointFileNames.highWatermark), []);
 });
 
 test('a huge or zero interval does not cause a write every millisecond', (t) => {

@@ -243,7 +243,7 @@ test('a timestamp lookup decompresses a batch within limits, and falls back to i
       return bytes;
     },
     decompressOldLz4: () => assert.fail('not asked for'),
-    decompressBriefly: () => assert.fail('not asked for'),
+    decompressBounded: () => assert.fail('not asked for'),
     compress: () => Promise.reject(new Error('not asked for')),
   });
   const log = await openTestLog(new SimulatedDisk(), fixture);

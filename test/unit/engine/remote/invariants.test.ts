@@ -36,6 +36,6 @@ test('a broken invariant is not retried like a failure of the store', () => {
 test('a read buffer cannot be released twice', () => {
   const slab = new Slab(1024 * 1024, ArrayBuffer);
   const buffer = slab.take(1000);
-  slab.giveBack(buffer);
-  assert.throws(() => slab.giveBack(buffer), InvariantError);
+  slab.free(buffer);
+  assert.throws(() => slab.free(buffer), InvariantError);
 });

@@ -120,9 +120,9 @@ test('batches that need the background pool are not inflated on the shard first'
   const attemptsFor = async (batches: Uint8Array[], validation: ValidationConfig): Promise<number[]> => {
     let [attempts, staged] = [0, 0];
     let job = Promise.resolve();
-    const decompressBriefly: typeof compression.decompressBriefly = (codec, bytes) => {
+    const decompressBounded: typeof compression.decompressBounded = (codec, bytes) => {
       attempts++;
-      return compression.decompressBriefly(codec, bytes);
+      return compression.decompressBounded(codec, bytes);
     };
     const checkBatch: BatchJobs['checkBatch'] = (batch, config, nowMs, done) => {
       job = validateDeep({ batch, config, nowMs }).then(done);
@@ -130,7 +130,7 @@ test('batches that need the background pool are not inflated on the shard first'
     const host = {
       clock: { wallMs: Date.now },
       checksum,
-      compression: { decompressBriefly },
+      compression: { decompressBounded },
       jobs: { checkBatch },
       needsSubmit() {},
     };

@@ -244,7 +244,7 @@ class Scenario {
     const acquired = queue.acquire(demand);
     assert.ok(!demand.isStrict || acquiredCount(acquired) <= demand.maxRecords);
     if (random.oneIn(8)) {
-      queue.records.giveBack(memberId, acquired);
+      queue.records.releaseUndelivered(memberId, acquired);
       return;
     }
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {

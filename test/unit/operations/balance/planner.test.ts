@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { moveSentence, shortcomings } from '../../../../operations/balance/explain.ts';
+import { moveSentence, unmetGoals } from '../../../../operations/balance/explain.ts';
 import {
+  addingBrokers,
   type BalanceGoals,
   copiedBytes,
-  gainers,
   sumOf,
   type WeighedCluster,
 } from '../../../../operations/balance/model.ts';
@@ -41,7 +41,7 @@ test('leaders are evened out without copying anything', () => {
 test('a new broker gets its share, and nothing moves between the others', () => {
   const partitions = times(120, (at) => partition(at, ring(at, 3), { sizeBytes: 1e9 }));
   const { moves, brokers, left } = plan({ brokers: [...three, broker(4)], partitions });
-  assert.deepEqual([...new Set(moves.flatMap(gainers))], [4]);
+  assert.deepEqual([...new Set(moves.flatMap(addingBrokers))], [4]);
   assert.ok(brokers[3].after.replicas >= 86 && brokers[3].after.replicas <= 90);
   assert.deepEqual(left, []);
   assert.match(
@@ -86,7 +86,7 @@ test('a larger disk gets more bytes, and a full one none', () => {
   assert.ok(Math.abs(sized.brokers[1].after.disk / 25e9 - 1) <= 0.1);
   const tight = plan({ brokers: [broker(1), broker(2), broker(3, { roomBytes: 5e9 })], partitions });
   assert.ok(tight.brokers[2].after.disk > 4e9 && tight.brokers[2].after.disk <= 5e9);
-  assert.match(shortcomings(tight).join('\n'), /No move was found that helps: broker 3 would hold .* on disk/);
+  assert.match(unmetGoals(tight).join('\n'), /No move was found that helps: broker 3 would hold .* on disk/);
 });
 
 test('the brokers of a rack get equal load, even if racks differ in size', () => {
@@ -123,7 +123,7 @@ test('under-replicated partitions do not move, and nothing moves while a broker 
   );
   const withDead = plan({ brokers: [broker(1), broker(2, { isUp: false }), broker(3)], partitions });
   assert.deepEqual(withDead.moves, []);
-  assert.deepEqual(shortcomings(withDead), ['Broker 2 is down. Nothing is balanced until it is back, or drained.']);
+  assert.deepEqual(unmetGoals(withDead), ['Broker 2 is down. Nothing is balanced until it is back, or drained.']);
 });
 
 test('leadership returns to the preferred leader', () => {

@@ -6,7 +6,7 @@ import type { TopicPartition } from '../../../../client/cluster.ts';
 import { NoResponse } from '../../../../client/errors.ts';
 import type { OngoingReassignment, RefusedReassignment } from '../../../../client/reassignments.ts';
 import {
-  gainers,
+  addingBrokers,
   type PlannedReassignment,
   type WeighedCluster,
   type WeighedPartition,
@@ -160,7 +160,7 @@ export class SimulatedCluster implements ReassignableCluster {
     return { brokers, partitions: measured };
   }
 
-  async glance(): Promise<ClusterProgress> {
+  async readProgress(): Promise<ClusterProgress> {
     this.arrive();
     const lacking = [...this.moving].map(
       ([name, each]) => [name, each.lackingBytes.values().reduce((a, b) => a + b, 0)] as const,
@@ -215,7 +215,7 @@ export class SimulatedCluster implements ReassignableCluster {
 
   async throttle(moves: readonly PlannedReassignment[], bytesPerSecond: number): Promise<void> {
     this.arrive();
-    assert.ok(moves.every((move) => gainers(move).length > 0));
+    assert.ok(moves.every((move) => addingBrokers(move).length > 0));
     this.throttledNames = new Set(moves.map(({ of }) => partitionName(of)));
     this.rate = moves.length === 0 ? Infinity : bytesPerSecond;
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rankTest, smallestChance } from '../../../../../cli/millrace/bench/results/rank-test.ts';
+import { minPValue, rankTest } from '../../../../../cli/millrace/bench/results/rank-test.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 const near = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
@@ -15,8 +15,8 @@ test('p-values of disjoint, identical and touching samples', () => {
 });
 
 test('disjoint samples have the smallest p-value', () => {
-  near(smallestChance(7, 7), 2 / 3432);
-  near(smallestChance(1, 1), 1);
+  near(minPValue(7, 7), 2 / 3432);
+  near(minPValue(1, 1), 1);
 });
 
 test('the p-value is the fraction of permutations that are at least as extreme', () => {

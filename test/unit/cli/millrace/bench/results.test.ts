@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { picturesOf } from '../../../../../cli/millrace/bench/results/charts.ts';
+import { renderCharts } from '../../../../../cli/millrace/bench/results/charts.ts';
 import { compared, concatenated, merged } from '../../../../../cli/millrace/bench/results/combine.ts';
 import { pageOf } from '../../../../../cli/millrace/bench/results/page.ts';
 import { type BenchReport, type Measurement, parseReport } from '../../../../../cli/millrace/bench/results/report.ts';
@@ -83,7 +83,7 @@ test('runs with several partition counts share one table and one chart', () => {
   const [{ head, rows }] = tablesOf(report);
   assert.deepEqual(head, ['partitions', '20,000', '200,000', '2,000,000']);
   assert.deepEqual(rows[0], ['create (s)', '0.2', '2', '20']);
-  const { svg } = picturesOf(report).find(({ title }) => title === 'Life (s)')!;
+  const { svg } = renderCharts(report).find(({ title }) => title === 'Life (s)')!;
   assert.match(svg, />20K<[\s\S]*>200K<[\s\S]*>2M</);
   assert.equal(svg.match(/<circle/g)!.length, 6);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { choose } from '../../../../../cli/millrace/restore/choose.ts';
 import { displacedBackup } from '../../../../../cli/millrace/restore/clusters.ts';
-import { fitted, threats } from '../../../../../cli/millrace/restore/configs.ts';
+import { fitted, retentionRisks } from '../../../../../cli/millrace/restore/configs.ts';
 import { historyOf, joined } from '../../../../../cli/millrace/restore/history.ts';
 import { borrowable } from '../../../../../cli/millrace/restore/instant-restore.ts';
 import { markText, readMark } from '../../../../../cli/millrace/restore/progress-mark.ts';
@@ -238,7 +238,7 @@ test('retention limits are raised only if they would delete restored records', (
       'retention.bytes': '100',
       'segment.bytes': '50',
     };
-    const found = threats(new Map(Object.entries(values)), { oldestMs: 1e12 - ageMs, sizeBytes }, 1e12);
+    const found = retentionRisks(new Map(Object.entries(values)), { oldestMs: 1e12 - ageMs, sizeBytes }, 1e12);
     return found.map(({ key, value }) => `${key}=${value}`);
   };
   assert.deepEqual(raised('delete', hourMs, 150), []);

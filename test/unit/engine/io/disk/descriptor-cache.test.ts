@@ -7,7 +7,7 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 function trial(maxOpen: number) {
   const closed: string[] = [];
   const owner = {
-    giveUpDescriptor(file: RealFile) {
+    releaseDescriptor(file: RealFile) {
       assert.equal(file.inFlight, 0, 'never with something in flight');
       file.fd = -1;
       closed.push(file.path);

@@ -8,9 +8,9 @@ test("the shards share one slot per cleaner thread, and a dead shard's slots are
   const taken = [first.take(3), second.take(3), first.take(3)];
   assert.deepEqual([...taken].sort(), [0, 1, 2]);
   assert.equal(second.take(3), -1);
-  second.giveBack(taken[0]!);
+  second.release(taken[0]!);
   assert.equal(second.take(3), -1, 'a shard cannot release the slot of another');
-  second.giveBack(taken[1]!);
+  second.release(taken[1]!);
   assert.equal(second.take(3), taken[1]);
   CleanerSlots.forget(buffer, 0);
   assert.deepEqual([second.take(3), second.take(3), second.take(3)].sort(), [-1, 0, 2]);

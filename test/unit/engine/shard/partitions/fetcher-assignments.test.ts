@@ -11,7 +11,7 @@ test('a fetcher gets no more partitions than it can iterate over quickly, and th
     [2000, 2000, 1000],
   );
   assert.equal(places.take('2/0'), 0, 'each leader has fetchers of its own');
-  places.giveBack('1/0', 0);
+  places.release('1/0', 0);
   assert.equal(places.take('1/0'), 0);
   assert.equal(places.take('1/0'), 2);
 });

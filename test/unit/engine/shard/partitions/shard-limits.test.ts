@@ -119,7 +119,7 @@ test('a handoff waits for slow acknowledgements, and is counted as failed if the
   const handoffs: Handoffs = new Handoffs({
     placement,
     send: (shard, command) =>
-      group.shards[shard].handoffs.obey(command, (report) => {
+      group.shards[shard].handoffs.handleCommand(command, (report) => {
         if (report.kind !== 'trafficSampled') group.defer(() => handoffs.reported(shard, report));
       }),
     pausePublisher: (paused) => paused(),

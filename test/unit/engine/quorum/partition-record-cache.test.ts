@@ -6,10 +6,10 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { MessageCodec } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import {
-  PartitionRecordMemory,
+  PartitionRecordCache,
   partitionChangeRecords,
   partitionRecords,
-} from '#engine/quorum/partition-record-memory.ts';
+} from '#engine/quorum/partition-record-cache.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
 const uuids = ['moKf96qFXlheT5A2kpuclQ', '4L6g3nShT-eMCtK--X86sw'];
@@ -73,9 +73,9 @@ function checkAgainst(
 }
 
 test('caching does not change how partition records are encoded and decoded, however similar they are', () => {
-  checkAgainst(partitionCodec, () => new PartitionRecordMemory(partitionCodec, partitionRecords), record);
+  checkAgainst(partitionCodec, () => new PartitionRecordCache(partitionCodec, partitionRecords), record);
 });
 
 test('caching does not change how partition change records are encoded and decoded', () => {
-  checkAgainst(changeCodec, () => new PartitionRecordMemory(changeCodec, partitionChangeRecords), change);
+  checkAgainst(changeCodec, () => new PartitionRecordCache(changeCodec, partitionChangeRecords), change);
 });

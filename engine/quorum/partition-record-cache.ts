@@ -53,7 +53,7 @@ interface Known<M> {
  * ID. This caches a few recent records of one type, both decoded and encoded. Decoded copies share their arrays, which
  * are never mutated.
  */
-export class PartitionRecordMemory<M extends Message> {
+export class PartitionRecordCache<M extends Message> {
   readonly #codec: MessageCodec;
   readonly #kind: RecordKind<M>;
   readonly #decoded: (Known<M> | undefined)[] = new Array(slots).fill(undefined);
@@ -104,7 +104,7 @@ export class PartitionRecordMemory<M extends Message> {
 export const partitionNumberAt = 3;
 
 /** The partition ID, if both are partition records that differ only in it; otherwise -1. */
-export function numberIfAlike(a: MetadataRecord, b: MetadataRecord): number {
+export function partitionIdIfOtherwiseEqual(a: MetadataRecord, b: MetadataRecord): number {
   if (b.apiKey !== partitionRecords.apiKey || a.apiKey !== partitionRecords.apiKey || a.version !== b.version)
     return -1;
   const record = b.message as PartitionRecord;

@@ -8,20 +8,20 @@ const known = new WeakMap<object, string>();
  * A fingerprint of a JSON value that ignores key order and number notation. It is short except for strings, so nested
  * values take linear time.
  */
-export function printOf(value: unknown): string {
+export function fingerprintOf(value: unknown): string {
   if (isNumber(value)) return numberText(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const print = known.get(value) ?? short(Array.isArray(value) ? printOfList(value) : printOfObject(value));
+  const print = known.get(value) ?? short(Array.isArray(value) ? fingerprintOfList(value) : fingerprintOfObject(value));
   known.set(value, print);
   return print;
 }
 
-function printOfList(values: readonly unknown[]): string {
-  return `[${values.map(printOf).join()}]`;
+function fingerprintOfList(values: readonly unknown[]): string {
+  return `[${values.map(fingerprintOf).join()}]`;
 }
 
-function printOfObject(value: object): string {
-  const members = Object.entries(value).map(([name, each]) => `${JSON.stringify(name)}:${printOf(each)}`);
+function fingerprintOfObject(value: object): string {
+  const members = Object.entries(value).map(([name, each]) => `${JSON.stringify(name)}:${fingerprintOf(each)}`);
   return `{${members.sort().join()}}`;
 }
 

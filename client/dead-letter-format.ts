@@ -1,5 +1,5 @@
 /**
- * Parses dead letters (KIP-1191). Their content is untrusted: any producer with Write on the dead-letter topic can
+ * Parses dead letters (KIP-1191). Their content is untrusted. Any producer with Write on the dead-letter topic can
  * forge one.
  */
 import { createHash } from 'node:crypto';

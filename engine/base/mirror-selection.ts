@@ -19,6 +19,9 @@ const neverCopied: readonly (readonly [RegExp, string])[] = [
 /** The configs of delayed and retry topics. Without them, consumers would see pending records. */
 const alwaysCopied = /^(millrace\.delayed\.|millrace\.retry\.|errors\.deadletterqueue\.topic\.name$)/;
 
+/** Providers such as Amazon MSK never stop writing to these topics, which would block a promotion. */
+const canaryTopic = /^__.*canary/;
+
 /** Throws PatternError. */
 export function anyOf(texts: readonly string[]): Selection {
   const patterns = texts.map((text) => new JavaPattern(text));
@@ -27,14 +30,11 @@ export function anyOf(texts: readonly string[]): Selection {
 
 export type TopicPatterns = Pick<MirrorDefinition, 'topicsInclude' | 'topicsExclude' | 'level'>;
 
-/**
- * Names that begin with `__` belong to a cluster's own tools, such as a provider's canary. From level 2 on, only
- * patterns or alternatives that also begin with `__` select them. Throws PatternError.
- */
+/** From level 2 on, only patterns or alternatives that begin with `__` select canary topics. Throws PatternError. */
 export function matchesTopics({ topicsInclude, topicsExclude, level }: TopicPatterns): Selection {
   const [isIncluded, isExcluded] = [anyOf(topicsInclude), anyOf(topicsExclude)];
   const isNamed = level === undefined ? isIncluded : anyOf(topicsInclude.filter((text) => /(^|[\^(|:])__/.test(text)));
-  return (name) => (name.startsWith('__') ? isNamed : isIncluded)(name) && !isExcluded(name);
+  return (name) => (canaryTopic.test(name) ? isNamed : isIncluded)(name) && !isExcluded(name);
 }
 
 /** Each config of each topic is looked up in every run, so the patterns are compiled once. */

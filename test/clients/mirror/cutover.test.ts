@@ -182,8 +182,8 @@ test('a topic that cannot be mirrored fails create, status, doctor and the metri
 });
 
 test('an excluded topic leaves the mirror, and one that the patterns lose blocks a promotion', async () => {
-  for (const topic of ['leave', 'leave-excluded', 'leave-lost', '__leave']) await east.fill(topic);
-  assert.match(await mirror('leave', '--topics .*leave'), /begins with __ selects these topics: __leave/);
+  for (const topic of ['leave', 'leave-excluded', 'leave-lost', '__canary-leave']) await east.fill(topic);
+  assert.match(await mirror('leave', '--topics .*leave'), /begins with __ selects these topics: __canary-leave/);
   await west.run('mirror alter leave --topics leave --exclude-topics leave-excluded');
   assert.match(await west.promote('leave', 1), /waiting cannot help.\n +Topic leave-lost is no longer copied[^\n]*\n$/);
   await west.run('mirror failover leave --topics leave-lost --yes');

@@ -142,11 +142,11 @@ test('findings have at most 100 sentences, and the fatal ones come first', () =>
   assert.deepEqual([findings.blockers[0], findings.blockers[99]], ['Fatal.', 'There are 402 more.']);
 });
 
-test('topics that begin with __ need a pattern that does too, unless an earlier release created the mirror', () => {
+test('canary topics need a pattern that begins with __, unless an earlier release created the mirror', () => {
   const selected = (topicsInclude: string[], level?: number) =>
     ['a', '__canary', '__own', mirrorStateTopic].filter(topicSelection({ topicsInclude, topicsExclude: [], level }));
-  assert.deepEqual(selected(['.*'], 2), ['a']);
-  assert.deepEqual(selected(['.*', '__o.*', '__m.*'], 2), ['a', '__own']);
+  assert.deepEqual(selected(['.*'], 2), ['a', '__own']);
+  assert.deepEqual(selected(['.*', '__c.*', '__m.*'], 2), ['a', '__canary', '__own']);
   assert.deepEqual(selected(['.*']), ['a', '__canary', '__own']);
 });
 

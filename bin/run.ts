@@ -4,7 +4,7 @@ import { compression } from '../native-bindings/compression.ts';
 import { missingNatives } from '../native-bindings/load-native.ts';
 import { isPortable } from '../native-bindings/portable.ts';
 
-/** The broker with its bindings. Loaded while the threads of the shards boot. */
+/** Runs the broker with its native bindings. This module is loaded while the shard threads boot. */
 export function run(
   begun: Pick<
     MainOptions,

@@ -44,8 +44,8 @@ export function isBundled(root, name) {
 }
 
 /**
- * Two digests, a line each: of the sources' names, sizes and times, and of their contents. It changes when any of them
- * does; type declarations are skipped.
+ * Two digests, one per line: the first covers the sources' names, sizes and modification times, and the second their
+ * contents. Type declarations are skipped.
  *
  * @param {string} root
  * @param {keyof typeof bundles} name

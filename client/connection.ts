@@ -82,7 +82,7 @@ export class ClientConnection implements AsyncDisposable {
     this.options = options;
     this.peer = addressText(address);
     const keptBytes = options.reusesMemory === true ? options.maxResponseBytes : 0;
-    // If another response follows at once, it would overwrite this one before its caller has seen it.
+    // Copy the frame if more responses are pending, because the next could overwrite it before the caller reads it.
     const own = (frame: Uint8Array) => (keptBytes > 0 && this.waiting.length > 1 ? frame.slice() : frame);
     this.frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.received(own(frame)), { keptBytes });
     socket.on('data', (bytes) => this.take(bytes));

@@ -119,7 +119,8 @@ export class ReplayNotes {
         if (letter.timestampMs > lastMs) break;
         const note = unassigned.get(letter.origin);
         if (note === undefined || letter.timestampMs > note.replayedMs) continue;
-        // The origin of such a letter is its own offset, which every dead-letter topic has.
+        // A letter without a target has its own offset as its origin, so a note from another dead-letter topic could
+        // match by accident.
         if (note.isInherited && letter.target === null) continue;
         unassigned.delete(letter.origin);
         this.add(letter.fingerprint, { ...note, letterMs: letter.timestampMs });

@@ -18,7 +18,7 @@ export interface ReplayOptions {
   readonly to?: string | undefined;
   /** Also replays letters that were already replayed. */
   readonly again?: boolean | undefined;
-  /** The record at a letter's source counts as the one that failed, even if it is newer than the letter. */
+  /** Assumes that the record at a letter's source offset is the failed one, even if it is newer than the letter. */
   readonly ignoreTimestamps?: boolean | undefined;
   /** Writes nothing, so the outcome does not include broker-side rejections. */
   readonly dryRun?: boolean | undefined;
@@ -52,7 +52,7 @@ const transactionalId = 'millrace-dlq-replay';
 /** The limits of a write batch. A single larger record is still written. */
 const lettersAtOnce = 500;
 const bytesAtOnce = 256 * 1024;
-/** One record of a batch, or its size, may be the cause of these errors. */
+/** Errors that can be caused by a single record, or by the size of the batch. */
 const recordErrors: ReadonlySet<number> = new Set([
   errorCode.MESSAGE_TOO_LARGE,
   errorCode.RECORD_LIST_TOO_LARGE,

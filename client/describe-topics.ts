@@ -99,7 +99,7 @@ async function* inPages(client: Client, names: readonly string[], pageSize: numb
   yield* last;
 }
 
-/** The first two may be parts of one topic. */
+/** Merges the first two entries if they belong to the same topic. */
 function joined([first, second, ...rest]: readonly DescribedTopic[]): readonly DescribedTopic[] {
   if (first === undefined) return [];
   if (second === undefined) return [first];

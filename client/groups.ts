@@ -15,7 +15,7 @@ export interface GroupMemberDescription {
   readonly clientId: string;
   readonly clientHost: string;
   readonly assignment: readonly TopicPartition[];
-  /** The rest is null or empty under the classic protocol. */
+  /** This and the following fields are null or empty under the classic protocol. */
   readonly epoch: number | null;
   readonly targetAssignment: readonly TopicPartition[];
   /** Whether the member uses the consumer protocol (KIP-848). */

@@ -26,7 +26,7 @@ const types = {
   TransactionalId: { plural: 'transactional IDs', stateTopic: '__transaction_state' },
 } as const;
 
-/** Probes for the resources that no ACL names. No prefix matches both. */
+/** Stand-ins for resources that no ACL mentions. They share no prefix, so no prefixed ACL can match both. */
 const unusedNames = ['millrace-visibility-probe', 'visibility-probe-of-millrace'];
 const namesPerRequest = 1000;
 

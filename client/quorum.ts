@@ -12,7 +12,7 @@ export interface QuorumMember {
   readonly directoryId: string | null;
   /** `silent` is a voter that is not fetching from the active controller. */
   readonly role: 'active' | 'standby' | 'silent' | 'observer';
-  /** Committed records that it lacks. */
+  /** The number of committed records that the replica has not fetched. */
   readonly lag: number;
   /** The last fetch time, on the active controller's clock; -1 if none or unknown. */
   readonly lastFetchMs: number;

@@ -103,7 +103,7 @@ export class RecordReader implements AsyncDisposable {
     return this.fetcher.positions();
   }
 
-  /** Returns records in partition order, or none on timeout. Throws KafkaError or NoResponse. */
+  /** Returns records, ordered within each partition, or none on timeout. Throws KafkaError or NoResponse. */
   async read({
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,

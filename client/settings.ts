@@ -24,9 +24,9 @@ export interface ConnectSettings {
   readonly maxResponseBytes?: number;
   /** Connections use TLS, with these certificates. They are read when the first connection is made. */
   readonly tls?: (() => Promise<TlsMaterial>) | undefined;
-  /** Connections authenticate with SASL: engine/security/sasl/sasl-clients.ts makes this from a configuration. */
+  /** Enables SASL. Built from a configuration by engine/security/sasl/sasl-clients.ts. */
   readonly authenticate?: SaslClients | undefined;
-  /** The signed address of the caller that a node's gateway connects for: engine/security/forwarded-address.ts. */
+  /** The signed address of the caller on whose behalf a gateway connects. See engine/security/forwarded-address.ts. */
   readonly forwardedAddress?: Uint8Array;
 }
 

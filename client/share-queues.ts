@@ -9,7 +9,7 @@ import { type ShareOffset, shareGroupOffsets } from './share-groups.ts';
 
 /** The counts are null if the leader is down or runs Apache Kafka. */
 export interface PartitionQueue extends TopicPartition {
-  /** Null, like the lag, until the group has begun in the partition. */
+  /** The start offset and lag are null until the group has started consuming the partition. */
   readonly startOffset: number | null;
   /** The number of unfinished records, which is the sum of the next four fields. */
   readonly lag: number | null;

@@ -5,7 +5,7 @@ import type { Fault } from './fault-types.ts';
 const triggerTimeoutMs = 30_000;
 const pollMs = 2;
 
-/** A rule that was added. */
+/** The handle returned by `faults.add`. */
 export class AddedFault implements Fault {
   readonly id: number;
   private readonly directory: FaultDirectory;

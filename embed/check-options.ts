@@ -23,7 +23,7 @@ export const ofRead: Names<ReadOptions & { as: string }> = {
 const ofTopic: Names<TopicOptions> = { partitions: true, replicas: true, configs: true };
 const logLevels: Names<Record<LogLevel, true>> = { debug: true, info: true, warn: true, error: true, silent: true };
 
-/** Warns of the first unknown option. It has no effect, so programs that have one still run. */
+/** Warns about the first unknown option instead of throwing, so that existing programs keep working. */
 export function checkNames(given: object, known: object, where: string): void {
   const problem = unknownName(given, known, where);
   if (problem !== undefined) process.emitWarning(problem);

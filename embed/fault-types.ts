@@ -26,9 +26,12 @@ export interface FaultRule {
 
 export interface Fault extends Disposable {
   readonly id: number;
-  /** How many requests it has affected. */
+  /** The number of requests that the rule has affected. */
   readonly count: number;
-  /** Resolves once it has affected a request. Rejects if it is removed first, or 30 s after this property is read. */
+  /**
+   * Resolves once the rule has affected a request. Rejects if the rule is removed first, or 30 s after this property is
+   * read.
+   */
   readonly triggered: Promise<void>;
   remove(): void;
 }

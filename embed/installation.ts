@@ -5,7 +5,7 @@ import { isBundled } from '../bin/source-stamp.js';
 
 let found: string | undefined;
 
-/** The program of an embedded node: bundled in an installed package, and in a checkout that was built. */
+/** The path of an embedded node's entry point. Installed packages and built checkouts use the bundle. */
 export function nodeProgram(): string {
   if (found === undefined) {
     const root = packageRoot(dirname(fileURLToPath(import.meta.url)));

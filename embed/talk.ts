@@ -22,7 +22,7 @@ import type {
 const defaultTimeoutMs = 30_000;
 const lookAgainMs = 5;
 
-/** A connection for each call, so that none keeps the test's process running. */
+/** Each call uses its own connection, so that no open connection keeps the test process alive. */
 export function connected(address: string): Promise<Client> {
   return connect({ bootstrap: address, clientId: helperClientId, retryBackoffMs: 10 });
 }
@@ -187,7 +187,7 @@ export async function groupIsStable(address: string, group: string, options: Gro
   }, options);
 }
 
-/** A share group is stable as soon as it has members. */
+/** A share group reports Stable as soon as it has members, even before they have assignments. */
 function lacksAssignment({ type, members }: AnyGroup): boolean {
   return type === 'share' && members.some(({ assignment }) => assignment.length === 0);
 }

@@ -17,7 +17,7 @@ interface Session {
   readonly connection: Promise<CallerConnection>;
   isAuthenticated: boolean;
   producer: Producer | null;
-  /** The number of open requests that use it. */
+  /** The number of open requests that use the session. */
   uses: number;
   usedAtMs: number;
   checkedAtMs: number;

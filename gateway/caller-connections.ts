@@ -20,7 +20,7 @@ export interface CallerListener extends ConnectSettings {
 }
 
 export interface CallerSettings extends CallerListener {
-  /** Further SASL listeners, for callers that the first one does not know. */
+  /** Fallback SASL listeners, for callers that cannot authenticate on the first one. */
   readonly otherListeners?: readonly CallerListener[];
   /** Signs a caller's address for forwarding to brokers. Only a node's built-in gateway can do this. */
   readonly forward?: (address: string) => Uint8Array;

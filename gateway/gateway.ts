@@ -66,7 +66,7 @@ export interface GatewayOptions {
   readonly historyEveryMs?: number;
   /** How often the schema topic is checked for expiry and lost records. */
   readonly schemaCheckIntervalMs?: number;
-  /** The memory of `SchemaIds`, where that broker's shards look up schemas. */
+  /** The shared memory behind `SchemaIds`, in which the host broker's shards look up schemas. */
   readonly schemaIds?: SharedArrayBuffer;
 }
 
@@ -179,7 +179,7 @@ export class Gateway implements AsyncDisposable {
       for (const { what, advice } of await settingsWarnings(await this.#connected(), schemas.name))
         logger.warn({ topic: schemas.name }, `${what} ${advice}`);
     } catch (error) {
-      // A cluster that does not respond yet is reported with the first request.
+      // If the cluster is not reachable yet, the first request reports that.
       const level = this.#isClosed || error instanceof NoResponse ? 'debug' : 'warn';
       logger[level]({ err: error }, 'the settings of the schema registry could not be checked');
     }

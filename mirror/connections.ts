@@ -37,7 +37,7 @@ export function sourceOf(cluster: KnownCluster): MirrorSource {
   };
 }
 
-/** This broker. After `close`, it refuses requests. */
+/** The local broker as a mirror destination. It rejects requests after `close`. */
 export class LocalBroker implements Destination {
   private readonly client: Client;
   private readonly node: number;

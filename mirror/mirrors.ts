@@ -20,7 +20,7 @@ interface Applied {
   readonly properties?: ClientProperties;
   /** Absent if the mirror is STOPPED, or could not be started. */
   readonly running?: RunningMirror;
-  /** Why it could not be started. */
+  /** Why the mirror could not be started. */
   readonly error?: string;
 }
 

@@ -107,7 +107,7 @@ async function unregister(client: Client, kind: 'Broker' | 'Controller', node: n
   }
 }
 
-/** Columns with at least one space between them. Controllers are never fenced, so they have no such column. */
+/** Formats the endpoints as a table. Controllers are never fenced, so their table omits the state column. */
 async function endpointTable(client: Client, servers: Servers, isWithFenced: boolean): Promise<string> {
   const isOfBrokers = servers.bootstrap !== undefined;
   const { brokers } = await describeCluster(client, servers, isWithFenced);

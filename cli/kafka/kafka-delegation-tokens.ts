@@ -168,7 +168,7 @@ const columns = ['TOKENID', 'HMAC', 'OWNER', 'REQUESTER', 'RENEWERS', 'ISSUEDATE
 
 type ShownToken = Omit<DescribedDelegationToken, 'unknownTaggedFields'>;
 
-/** Prints lines. Each has an empty line before it, or the text of `before`. */
+/** Prints `before` on its own line, then a table of the tokens with blank lines between the rows. */
 function showTokens(tokens: readonly ShownToken[], say: Say, before = ''): void {
   const line = (cells: readonly string[]): string => cells.map((cell, index) => cell.padEnd(widths[index]!)).join(' ');
   say(`${before}\n${line(columns)}`);

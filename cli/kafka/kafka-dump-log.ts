@@ -64,7 +64,7 @@ interface LogOptions extends RecordOptions {
   readonly maxBytes: number | null;
 }
 
-/** A segment or a snapshot, batch by batch. Returns the gaps between its records. */
+/** Dumps a segment or snapshot batch by batch, and returns its offset gaps. */
 async function dumpLogFile(path: string, options: LogOptions, output: TextOutput): Promise<OffsetGaps> {
   output.text += `${path.endsWith('.log') ? `Log starting offset: ${startOffset(path)}` : snapshotLine(path)}\n`;
   using file = new FileWindow(path);

@@ -24,7 +24,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   await sendAll(producer, options, report, stop.signal, (error) => {
     const text = thrownText(error);
     const count = failures.get(text) ?? 0;
-    // One line for each sort of failure, not for each record.
+    // Print each distinct error only once.
     if (count === 0) stderr.write(`${text}\n`);
     failures.set(text, count + 1);
   });

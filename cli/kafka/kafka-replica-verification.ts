@@ -95,7 +95,7 @@ async function verify(
   }
 }
 
-/** In the node's own time zone: `2026-12-23 15:04:12,251`. */
+/** Formats a time in the local time zone: `2026-12-23 15:04:12,251`. */
 function timeText(time: Date): string {
   const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000);
   return local.toISOString().replace('T', ' ').replace('.', ',').replace('Z', '');

@@ -32,7 +32,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
 };
 
-/** Returns the status of the command. */
+/** Returns the exit status. */
 async function runAction(client: Client, { action, parsed }: StreamsGroupsOptions, output: Output): Promise<number> {
   const groups = [
     ...(parsed.has('all-groups') ? (await groupStates(client, 'streams')).keys() : parsed.values('group')),

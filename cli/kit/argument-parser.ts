@@ -23,7 +23,7 @@ export interface Argument {
 export interface Subcommand {
   readonly summary: string;
   readonly arguments: readonly Argument[];
-  /** At most one argument of each group may be given; of a group that is `required`, exactly one. */
+  /** Groups of mutually exclusive arguments. A `required` group needs exactly one of its arguments. */
   readonly exclusive?: readonly { readonly names: readonly string[]; readonly required?: true }[];
   /** The placeholder for positional arguments, such as `FILE`. Without it, they are rejected. */
   readonly words?: string;
@@ -108,7 +108,7 @@ function commandIndex(common: readonly Argument[], parameters: readonly string[]
   return index;
 }
 
-/** For a command without subcommands, or for what follows one. Throws as `parseProgram` does. */
+/** Parses the arguments of a subcommand, or of a command that has none. Throws the same errors as `parseProgram`. */
 export function parseArguments(
   program: string,
   { summary, arguments: known, exclusive = [], words: positional }: Subcommand,

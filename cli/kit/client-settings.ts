@@ -1,4 +1,4 @@
-/** Properties of Apache Kafka's producers and consumers, as settings of `client/`. */
+/** Translates Apache Kafka's producer and consumer properties into settings for `client/`. */
 import type { compressionCodec } from '#engine/base/codec.ts';
 import type { AssignorName } from '../../client/assignors.ts';
 import type { Place } from '../../client/list-offsets.ts';
@@ -92,7 +92,7 @@ function offsetReset(properties: PropertyValues): Place | null | undefined {
   return choiceProperty(properties, 'auto.offset.reset', resets);
 }
 
-/** Settings of a reader without topics, partitions and group. Throws CommandError. */
+/** The reader settings other than topics, partitions and group. Throws CommandError. */
 export function readerSettings(properties: PropertyValues): ReaderSettings {
   const reset = offsetReset(properties);
   return givenOnly<ReaderSettings>({

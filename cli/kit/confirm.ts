@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import type { Readable } from 'node:stream';
 
-/** Reads the answer to a question. Input that ends without one counts as no, and so does an abort. */
+/** Reads the answer to a confirmation prompt. End of input and an abort both count as no. */
 export async function isConfirmed(stdin: Readable, signal?: AbortSignal): Promise<boolean> {
   const lines = createInterface({ input: stdin, signal });
   try {

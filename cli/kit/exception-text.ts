@@ -1,4 +1,4 @@
-/** Errors as Apache Kafka's commands print them: by the name of a Java class, which scripts look for. */
+/** Formats errors as Apache Kafka's commands do, with the Java class names that scripts look for. */
 
 import { errorCode, errorMessage, errorName } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from '../../client/errors.ts';

@@ -4,8 +4,8 @@ const form = /^(\d+)-(\d+)-(\d+)T(\d+):(\d+):(\d+)\.(\d+)(Z|[+-]\d{2}(?::?\d{2})
 const zone = /(Z|[+-]\d{2}(:?\d{2})?)$/;
 
 /**
- * A time as Apache Kafka's commands take it, in milliseconds: `YYYY-MM-DDThh:mm:ss.sss`, in UTC unless `Z`, `+hh`,
- * `+hhmm` or `+hh:mm` follows. Throws CommandError.
+ * Parses `YYYY-MM-DDThh:mm:ss.sss` into epoch milliseconds, as Apache Kafka's commands do. The time is UTC unless it
+ * has a zone suffix (`Z`, `+hh`, `+hhmm` or `+hh:mm`). Throws CommandError.
  */
 export function dateTimeMs(text: string): number {
   const [, time] = text.split('T');

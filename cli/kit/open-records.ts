@@ -26,7 +26,7 @@ export function openOldRecords(bytes: Uint8Array): OldRecord[] {
   return readOldRecords(bytes, 0, compression, inflatedBytes);
 }
 
-/** -1 without records. Throws CompressionError. */
+/** Returns -1 for an empty batch. Throws CompressionError. */
 export function greatestTimestamp({ magic }: StoredBatch, bytes: Uint8Array): number {
   let greatest = -1;
   if (magic < magicV2) {

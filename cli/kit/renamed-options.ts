@@ -6,7 +6,7 @@ export interface RenamedOption {
   readonly now: string;
 }
 
-/** Throws OptionError if both are given; `first` and `second` in the order in which the message names them. */
+/** Throws OptionError if both names are given. The message lists them in argument order. */
 export function refuseBothNames(parsed: ParsedOptions, first: string, second: string): void {
   if (parsed.has(first) && parsed.has(second)) {
     throw new OptionError(`Options --${first} and --${second} cannot be specified together.`);

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 const fullCharacters = 65_536;
 
 /**
- * For commands that write much. Add text, and `await` a flush whenever `isFull`:
+ * Buffers large command output. Append text, and `await` a flush whenever `isFull`:
  *
  *     output.text += `${line}\n`;
  *     if (output.isFull) await output.flush();

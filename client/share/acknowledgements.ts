@@ -20,7 +20,7 @@ export interface AcknowledgeOptions {
 interface OffsetRun {
   readonly first: number;
   last: number;
-  /** One for each offset, or one for all. */
+  /** One acknowledge type per offset, or a single type for the whole run. */
   readonly types: number[];
   readonly message?: string | undefined;
   readonly isUncounted?: true | undefined;

@@ -23,13 +23,13 @@ export interface WorkerLoad {
 }
 
 const longWaitMs = 500;
-/** A waiting fetch holds up its slots, and the acknowledgements for its leader. */
+/** A long-polling fetch ties up its slots, and delays acknowledgements to the same leader. */
 export const shortWaitMs = 50;
 const probeWaitMs = 2;
 
 /**
- * The fetches together never ask for more than the free slots, so no record waits in the worker with its lock running.
- * Leaders with a backlog get nearly all slots, and the others are only probed meanwhile. The least recently fetched
+ * The fetches never request more records in total than there are free slots, so no locked record has to wait in the
+ * worker. Leaders with a backlog get nearly all slots, while the others are only probed. The least recently fetched
  * leader goes first, so none starves.
  */
 export function planFetches(leaders: readonly LeaderState[], load: WorkerLoad): PlannedFetch[] {

@@ -46,7 +46,9 @@ export class HeldRecord {
     this.lockedAtMs = lock.requestedAtMs;
   }
 
-  /** Aborts when the lock is lost. It is made on demand, because that costs more than the rest of a delivery. */
+  /**
+   * Aborts when the lock is lost. Created lazily, because an AbortController costs more than the rest of a delivery.
+   */
   get signal(): AbortSignal {
     this.abort ??= new AbortController();
     if (this.loss !== undefined) this.abort.abort(this.loss.error);

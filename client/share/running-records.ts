@@ -11,14 +11,14 @@ export interface RunListener {
   changed(): void;
 }
 
-/** When starting handlers has kept the event loop busy for this long, acknowledgements and renewals go first. */
+/** After starting handlers for this long, the worker pauses to send acknowledgements and renewals. */
 const sliceMs = 20;
 /** An unresponsive leader delays the next handler by at most this. */
 const maxPauseMs = 250;
 /** After this many lock durations, a handler may be hung. */
 const slowAfterLocks = 10;
 
-/** The records that occupy the slots of a worker. It starts their handlers in order, and keeps their locks. */
+/** The records that occupy a worker's slots. Starts their handlers in order, and renews their locks. */
 export class RunningRecords {
   readonly all = new Set<HeldRecord>();
   private readonly waiting = new Fifo<HeldRecord>();
@@ -52,7 +52,7 @@ export class RunningRecords {
     if (held.record.isSuspect) this.suspect = held;
     this.all.add(held);
     this.waiting.push(held);
-    // Each has its own callback, so that the microtasks of one handler run before the next one starts.
+    // Start each handler in its own callback, so that its microtasks run before the next one starts.
     setImmediate(this.startNext);
   }
 

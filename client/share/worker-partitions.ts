@@ -23,9 +23,9 @@ export interface PartitionListener {
 export const outageAfterMs = 3000;
 
 /**
- * The partitions that a worker fetches from, and their leaders. These are all partitions of the topic, not only the
- * assigned ones, so that an idle worker takes the jobs that wait behind a slow one. Brokers allow that, because locks
- * and not assignments keep the members of a share group apart.
+ * The partitions that a worker fetches from, and their leaders. A worker fetches all of the topic's partitions, not
+ * only its assignment, so that it can take jobs queued behind a slow worker. Brokers allow this, because share groups
+ * rely on record locks instead of assignments for exclusivity.
  */
 export class WorkerPartitions {
   private readonly cluster: KnownCluster;
@@ -51,7 +51,7 @@ export class WorkerPartitions {
     return this.grouped;
   }
 
-  /** The first assignment shows that the group has state for the topic, and a later one may follow new partitions. */
+  /** The first assignment shows that the group has state for the topic. Later ones may indicate added partitions. */
   assign(assigned: readonly SharedPartition[]): void {
     this.assigned = new Set(assigned.map(({ partition }) => partition));
     const [first] = assigned;

@@ -85,8 +85,8 @@ export class ShareWorker {
   }
 
   /**
-   * Stops fetching, and leaves the group when the running handlers have finished. Those that still run after
-   * `timeoutMs` lose their locks, but no delivery attempt.
+   * Stops fetching, and leaves the group once the running handlers finish. Records still being handled after
+   * `timeoutMs` are released without using up a delivery attempt.
    */
   async close(timeoutMs: number): Promise<void> {
     this.isFetching = false;
@@ -134,7 +134,7 @@ export class ShareWorker {
     const { topic } = this.settings;
     const before = [...this.running.all];
     this.nextLeaderCheckMs = Number.POSITIVE_INFINITY;
-    // If this fails, the known leaders stay as they are, and the next renewal decides.
+    // On failure, keep the cached leaders. The next lock renewal will reveal any change.
     await Promise.allSettled([this.cluster.readMetadata([topic])]);
     this.nextLeaderCheckMs = monotonicMs() + leaderCheckMs;
     for (const held of before) {
@@ -181,7 +181,7 @@ export class ShareWorker {
     return this.settings.concurrency - this.running.all.size - this.promisedSlots;
   }
 
-  /** Fetches a single record, once a crash could harm nothing else. */
+  /** Fetches a single record, once a crash can no longer affect other records. */
   private fetchSuspect(nowMs: number): void {
     if (this.promisedSlots > 0 || this.freeSlots === 0 || !this.isSettled || !this.running.isDrained(nowMs)) return;
     const [index] = this.suspected;
@@ -267,7 +267,7 @@ export class ShareWorker {
     }
   }
 
-  /** A record that arrives while it still runs here has lost its earlier lock. */
+  /** If a record is redelivered while its handler is still running, its earlier lock has been lost. */
   private loseRedelivered(records: readonly LockedRecord[]): void {
     const again = records.filter(({ deliveryCount }) => deliveryCount > 1);
     if (again.length === 0) return;

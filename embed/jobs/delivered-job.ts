@@ -4,7 +4,7 @@ import type { Job } from '../job-types.ts';
 const decoder = new TextDecoder();
 const textOf = (bytes: Uint8Array | null): string | null => (bytes === null ? null : decoder.decode(bytes));
 
-/** Key, headers and signal are made on demand, because most handlers use only the data. */
+/** The key, headers and signal are created lazily, because most handlers use only the data. */
 export class DeliveredJob<Data> implements Job<Data> {
   readonly data: Data;
   readonly partition: number;

@@ -220,7 +220,7 @@ function extrasOf(options: AddOptions) {
   if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs: a number is expected, not ${delayMs}`);
   checkInteger('timestampMs', options.timestampMs ?? 0, 0, Number.MAX_SAFE_INTEGER);
   const pairs = Object.entries(headers).map(([name, value]) => ({ key: name, value: String(value) }));
-  // A due time minus now may be negative or have a fraction.
+  // A delay computed from a due time may be negative or fractional.
   if (delayMs > 0) pairs.push({ key: delayHeader.deliverAfter, value: String(Math.ceil(delayMs)) });
   return { key, headers: pairs };
 }

@@ -13,7 +13,7 @@ const listedTypes = new Map<string, ListedType>([
   ['groups', 'Group'],
   ['transactions', 'TransactionalId'],
 ]);
-/** Up to this version, a group that does not exist is described too. */
+/** The last DescribeGroups version that describes a nonexistent group instead of returning an error. */
 const describesMissingGroups = 5;
 
 /** Reports what the caller cannot see or do, so that the console can explain it. */

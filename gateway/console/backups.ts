@@ -59,7 +59,7 @@ class BackupList {
     this.properties = properties;
   }
 
-  /** Concurrent requests share one reading. */
+  /** Concurrent requests share one read. */
   read(): Promise<object> {
     this.reading ??= this.open().finally(() => {
       this.reading = null;

@@ -13,16 +13,16 @@ export interface ScanRange extends TopicPartition {
 export interface Scanned {
   /** The number of records scanned. */
   readonly count: number;
-  /** Whether every stretch was read to its end. */
+  /** Whether every range was read to its end. */
   readonly isWhole: boolean;
-  /** The offsets to resume from, in the order of the stretches. */
+  /** The offsets to resume from, in range order. */
   readonly next: readonly (TopicPartition & { readonly offset: number })[];
 }
 
 /** A search for rare records could take very long. After this time the caller continues from `next`. */
 export const maxScanMs = 3000;
 
-/** Reads records until the stretches end, `take` returns false, or the scan times out. */
+/** Reads records until the ranges end, `take` returns false, or the scan times out. */
 export async function scan(
   client: Client,
   stretches: readonly ScanRange[],

@@ -22,7 +22,7 @@ export interface ConsoleServices {
 export interface CurrentCaller {
   /** Null if callers do not authenticate. */
   readonly user: string | null;
-  /** False: the gateway refuses every change of this caller. */
+  /** If false, the gateway rejects all of this caller's mutating requests. */
   readonly mayChange: boolean;
   /** The logout method, or null without a session. */
   readonly logsOut: 'open-id' | 'basic' | null;

@@ -4,7 +4,7 @@ import { listOf, object, type Shape, text, whole } from '../http/shapes.ts';
 /** A partition number or broker ID. */
 export const index = whole(0, 2 ** 31 - 1);
 
-/** Partitions with an offset each, as a plan shows them before it is carried out. */
+/** A list of per-partition offsets, as shown in a preview. */
 export const offsetsByPartition = listOf(object({ partition: whole(0), offset: whole(0) }), 1);
 
 export const filledText: Shape<string> = {

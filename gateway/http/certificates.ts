@@ -6,7 +6,7 @@ import { contextOptions } from '../../engine/io/net/tls-options.ts';
 /** Where the certificates of HTTPS servers come from. */
 export interface CertificateSource {
   readonly files: readonly string[];
-  /** Rejects with a StoreError. */
+  /** Rejects with a KeyStoreError. */
   load(): Promise<TlsMaterial>;
 }
 

@@ -9,8 +9,9 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 const readTimeoutMs = 10_000;
 
 /**
- * A failback truncates the schema topic on purpose, and continues it with the other cluster's records. A registry must
- * then read it again, whereas any other truncation has lost schemas. The methods throw KafkaError and NoResponse.
+ * Detects a failback, which deliberately truncates the schema topic and appends the other cluster's records. The
+ * registry must then reload the topic, whereas any other truncation means lost schemas. All methods throw KafkaError or
+ * NoResponse.
  */
 export class FailbackWatch {
   private readonly topic: string;
@@ -58,7 +59,7 @@ export class FailbackWatch {
       const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name: this.topic }]);
       return configs!.some(({ name, value }) => name === mirrorNameKey && value);
     } catch (error) {
-      // A registry needs no DescribeConfigs. Without it, the high leader epoch is the only evidence.
+      // The registry does not require DescribeConfigs. Without it, the high leader epoch is the only evidence.
       if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return true;
       throw error;
     }

@@ -45,7 +45,7 @@ export class KnownSchemas {
     return this.#withContent(noted, subject, { ...content, metadata: undefined }, isNormalized);
   }
 
-  /** Most clients send the text as it is stored. */
+  /** Compares the text as sent first, because most clients send it in its stored form. */
   #withContent(
     versions: readonly SchemaVersion[],
     subject: string,

@@ -115,7 +115,7 @@ export class NewVersions {
     return { ...registration, content: this.schemas.withTags(edited, subject, { add: copied, remove: [] }) };
   }
 
-  /** Stored schemas may have such references, so only a registration checks this. */
+  /** Checked only at registration, because stored schemas may already reference deleted versions. */
   private refuseDeletedReferences(parent: string, { references }: SchemaContent): void {
     for (const { subject, version } of references) {
       const target = referredSubject(subject, parent);

@@ -63,7 +63,7 @@ function faultOf(
   if (names.has(name)) return `the name '${name}' appears twice`;
   if (type === undefined) return `'${name}' has no type`;
   if (!modes.includes(mode)) return `the mode of '${name}' can only be ${modes.join(', ')}`;
-  // One action for writing, and one for reading.
+  // A comma separates two actions, one for each direction.
   const hasTwoActions = `${onSuccess}${onFailure}`.includes(',');
   if (hasTwoActions && mode !== 'WRITEREAD' && mode !== 'UPDOWN')
     return `'${name}' has two actions, which only the modes WRITEREAD and UPDOWN can have`;

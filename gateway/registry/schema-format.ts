@@ -80,7 +80,7 @@ export function tooDeep(error: unknown): HttpError | undefined {
 /** The JSON in the text of a schema. Throws InvalidSchema. */
 export function readSchemaJson(text: string): unknown {
   try {
-    // Schemas have a max length, and long ones are read in processes with a memory limit.
+    // No value limit is needed: schema length is capped, and long schemas are parsed in memory-limited processes.
     return readJsonText(text.replace(/^\uFEFF/, ''), 'the schema', { maxValues: Number.POSITIVE_INFINITY });
   } catch (error) {
     if (error instanceof HttpError) throw new InvalidSchema(error.message);

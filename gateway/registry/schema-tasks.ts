@@ -18,7 +18,7 @@ export interface SchemaRules {
   readonly reserved: readonly string[] | null;
 }
 
-/** Work on schemas that can take long. It consists of plain data, so that another thread can do it. */
+/** A potentially slow schema task. It is plain data, so that it can be sent to a child process. */
 export type SchemaTask =
   /** Returns each schema's canonical text. */
   | {

@@ -34,8 +34,8 @@ class NeedsLongWork extends Error {
 }
 
 /**
- * Reads and compares schemas, together with those that they refer to. What may take long is passed to `elsewhere`, so
- * these methods must be called within `complete`.
+ * Parses and compares schemas, including their references. Slow tasks are delegated to `elsewhere`, so these methods
+ * must be called within `complete`.
  */
 export class Schemas {
   readonly #state: RegistryState;

@@ -11,7 +11,7 @@ interface Context {
   highestId: number;
 }
 
-/** Called for each version that replaces `before`; `after` is null if the version was deleted. */
+/** Called when a version is added (`before` is undefined), replaced, or hard-deleted (`after` is null). */
 export type VersionChanged = (before: SchemaVersion | undefined, after: SchemaVersion | null) => void;
 
 const none: readonly SchemaVersion[] = [];

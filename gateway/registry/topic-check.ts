@@ -69,7 +69,7 @@ async function expiringConfig(client: Client, name: string): Promise<string | nu
       ? `cleanup.policy=${policy}, ${limit}=${values.get(limit)}`
       : null;
   } catch (error) {
-    // A registry needs no DescribeConfigs. Without it, expiry shows only in the log start offset.
+    // The registry does not require DescribeConfigs. Without it, only the log start offset reveals expiry.
     if (error instanceof KafkaError && error.code === errorCode.TOPIC_AUTHORIZATION_FAILED) return null;
     throw error;
   }

@@ -176,7 +176,8 @@ async function askEpochEnds(
   const results = response.topics.flatMap(({ topic, partitions }) =>
     partitions.map((each) => [`${topic}-${each.partition}`, each] as const),
   );
-  // Before Kafka 2.3, only brokers may ask. Such a source has no topic IDs either, so the last batches are compared.
+  // Before Kafka 2.3, only brokers may send OffsetForLeaderEpoch. Such sources also lack topic IDs, so their last
+  // batches are compared instead.
   if (results.some(([, each]) => each.errorCode === errorCode.CLUSTER_AUTHORIZATION_FAILED)) return [];
   return Array.from(withResults(entries, results), ([entry, { leaderEpoch, endOffset }]) => [
     entry,

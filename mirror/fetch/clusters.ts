@@ -8,8 +8,8 @@ import type { MirroredLogChange } from '../../engine/protocol/generated/write-tx
 import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
 
 /**
- * A connection to one broker of the source. It is made on first use. The records of a response are valid only until the
- * next request. Its methods throw NoResponse or KafkaError.
+ * A lazily opened connection to a source broker. A response's records are valid only until the next request. All
+ * methods throw NoResponse or KafkaError.
  */
 export interface SourceConnection {
   /** The highest version that both sides support. */
@@ -24,10 +24,10 @@ export interface MirrorSource {
   connect(node: number): SourceConnection;
 }
 
-/** This broker. Its methods throw NoResponse or KafkaError. */
+/** The local broker. All methods throw NoResponse or KafkaError. */
 export interface Destination {
   alter(action: number, changes: readonly MirroredLogChange[]): Promise<readonly MirroredLog[]>;
-  /** The stored batches from the one that contains `offset`; at least that one. */
+  /** Returns at least one stored batch, starting with the one that contains `offset`. */
   read(topic: string, partition: number, offset: number): Promise<Uint8Array>;
 }
 

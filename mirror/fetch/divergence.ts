@@ -4,15 +4,18 @@ import * as view from '../../engine/protocol/records/batch-view.ts';
 import { StoredHeader, storedCrc } from '../../engine/protocol/records/old-batches.ts';
 import { walkStored } from '../../engine/protocol/records/split-batches.ts';
 
-/** The source's response to OffsetForLeaderEpoch: its largest epoch up to the one asked for, and where that ends. */
+/**
+ * The source's OffsetForLeaderEpoch response: its highest epoch at or below the requested one, and that epoch's end
+ * offset.
+ */
 export interface EpochEnd {
   readonly leaderEpoch: number;
   readonly endOffset: number;
 }
 
 /**
- * The offset up to which both logs agree (KIP-101), or the next epoch to ask the source for, if this log has no records
- * in the epoch of the response (KIP-279).
+ * Returns the offset up to which both logs agree (KIP-101). If the local log has no records in the returned epoch,
+ * returns the next epoch to query instead (KIP-279).
  */
 export function commonEnd(
   epochs: readonly MirroredEpoch[],

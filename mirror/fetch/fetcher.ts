@@ -23,7 +23,7 @@ const fetchWaitMs = { usual: 500, long: 5000 };
 const lastFetchWithIds = 14;
 /** Also limits each append, so that it fits a chunk of the shard's arena and causes no garbage collection. */
 const partitionMaxBytes = 3 * 1024 * 1024;
-/** Upper bounds of what an append needs besides its batches. */
+/** Upper bounds on an append request's overhead. */
 const overheadBytes = { request: 512, partition: 64 };
 /** Release f2bcebd7 sends uncommitted records to mirrors, so the fetch is repeated after this pause. */
 const uncommittedPauseMs = 20;
@@ -133,7 +133,7 @@ export class MirrorFetcher {
     this.owner.ended(this);
   }
 
-  /** Runs until the last partition has left. It never rejects. */
+  /** Runs until the last partition is removed. Never rejects. */
   async run(): Promise<void> {
     try {
       while (this.members.size > 0) await this.fetchOnce();
@@ -249,7 +249,7 @@ export class MirrorFetcher {
     });
   }
 
-  /** It never rejects. */
+  /** Never rejects. */
   private async append(fetched: readonly Fetched[]): Promise<void> {
     const changes = fetched.map(({ member: { partition }, afterOffset, batches }) => {
       const logStartOffset = this.owner.followsLogStart ? partition.sourceStartOffset : -1;

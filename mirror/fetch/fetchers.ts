@@ -17,7 +17,7 @@ import { fetchedTopic, tombstoneRetentionOf } from './topic-settings.ts';
 
 const partitionsPerAlignment = 2000;
 const mib = 1024 * 1024;
-/** For the responses of all fetchers together; each has two at a time. */
+/** The memory budget for all fetchers' responses. Each fetcher holds two at a time. */
 const fetchMemoryBytes = 256 * mib;
 const backoffMs = { min: 20, max: 1000 };
 const maxSaveIntervalMs = 5000;
@@ -58,7 +58,7 @@ export class MirrorFetchers implements FetcherOwner {
     this.saveLater();
   }
 
-  /** A null `topic` does not belong to this mirror. */
+  /** `topic` is null if the topic does not belong to this mirror. */
   setTopic(name: string, topic: MirroredTopic | null): void {
     const known = this.topics.get(name);
     const isSame = known?.id === topic?.id;
@@ -238,7 +238,7 @@ export class MirrorFetchers implements FetcherOwner {
     });
   }
 
-  /** It never rejects. Each leader of the source has its own connection, so one that hangs delays no other. */
+  /** Uses a connection per source leader, so that a hung leader does not delay the others. Never rejects. */
   private async alignAll(waiting: readonly MirroredPartition[]): Promise<void> {
     const { definition, environment } = this.options;
     const storeError = await this.progress.restore(waiting);

@@ -42,7 +42,10 @@ export interface PartitionProgress {
 /** Checking again would not find these failures, because they show only in fetched batches. */
 const finalReasons: ReadonlySet<FailureReason> = new Set(['compacted', 'rejected']);
 
-/** With a lower `delete.retention.ms` than this, no first copy of a compacted topic could ever finish. */
+/**
+ * The minimum time allowed for a compacted topic's initial copy, which could never finish with a very low
+ * `delete.retention.ms`.
+ */
 const firstCopyGraceMs = 60_000;
 
 export class MirroredPartition {
@@ -73,10 +76,10 @@ export class MirroredPartition {
   absentSinceMs: number | null = null;
   private current: MirrorPartitionState = 'LOG_ALIGNMENT';
   private lastFailure: PartitionFailure | null = null;
-  /** The log has all that the source had at this time. */
+  /** The log contains every record that the source had at this time. */
   private caughtUpMs: number;
   private isTimeKnown = false;
-  /** The topic's value, or an earlier, lower one that the lag has already exceeded. */
+  /** The topic's `delete.retention.ms`, or an earlier, lower value that the lag has already exceeded. */
   private tombstoneRetentionMs: number | null;
   /** The source's high watermark at an earlier time, which the log has not reached yet. */
   private target: { readonly offset: number; readonly atMs: number } | null = null;
@@ -193,8 +196,8 @@ export class MirroredPartition {
   }
 
   /**
-   * Whether records that compaction removed at the source may include a tombstone or a marker for a record that is
-   * here. The source keeps those for `delete.retention.ms` after they were written.
+   * Whether the source may have compacted away a tombstone or transaction marker for an already mirrored record. It
+   * retains those only for `delete.retention.ms`.
    */
   mayMissTombstones(nowMs: number): boolean {
     this.followTombstoneRetention(nowMs);

@@ -1,11 +1,14 @@
-/** A mirror's side of an incremental fetch session (KIP-227). A request costs time only for what has changed. */
+/**
+ * A mirror's side of an incremental fetch session (KIP-227). The cost of a request depends only on the changed
+ * partitions.
+ */
 import type { RequestOf } from '../../client/api.ts';
 import type { apiKey } from '../../engine/protocol/api-table.ts';
 import type { Located } from './alignment.ts';
 
 /** One membership of a partition in a session. Responses for an earlier membership are ignored. */
 export interface SessionMember extends Located {
-  /** It is ahead of the log while an append is in flight. */
+  /** Ahead of the log end offset while an append is in flight. */
   fetchOffset: number;
 }
 

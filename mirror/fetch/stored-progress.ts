@@ -26,7 +26,7 @@ const recordShape = shape.fields<ProgressRecord>({
   failure: shape.orNull(partitionFailureShape),
 });
 
-/** A partition without new records is stored this often. After a crash, its lag in time is overstated by as much. */
+/** How often an idle partition's progress is stored. After a crash, its time lag may be overstated by this much. */
 const idleIntervalMs = 300_000;
 
 export class StoredProgress {
@@ -45,8 +45,8 @@ export class StoredProgress {
   }
 
   /**
-   * Returns why the store cannot be read, or null. Only compacted partitions wait for it, because the alignment finds
-   * the failures of the others again.
+   * Returns the error if the store is unreadable, otherwise null. Only compacted partitions must wait for the store,
+   * because alignment rediscovers the other partitions' failures.
    */
   async restore(partitions: readonly MirroredPartition[]): Promise<string | null> {
     const fresh = partitions.filter((partition) => !this.isRestored(partition));

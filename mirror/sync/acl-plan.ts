@@ -175,7 +175,7 @@ export class AclPlanner {
     // An ACL is remembered until neither side has it, so a deletion that fails is repeated.
     for (const key of copied.keys()) if (!wanted.has(key) && !localKeys.has(key)) copied.delete(key);
     for (const [key, acl] of wanted) {
-      // Brokers may depend on an existing ACL for all resources, or on the only one of the cluster resource.
+      // Brokers may depend on an existing ACL for all resources, or on one for the singleton cluster resource.
       const mayBeNeeded = isForAllResources(acl) || acl.resourceType === aclResource.Cluster;
       if (!localKeys.has(key) || (sourceKeys.has(key) && !mayBeNeeded)) copied.set(key, {});
     }

@@ -21,7 +21,7 @@ export interface ListedTopic {
 
 export interface ListedCluster {
   readonly clusterId: string | null;
-  /** Of the live brokers, in ascending order. */
+  /** The IDs of the live brokers, in ascending order. */
   readonly brokerIds: readonly number[];
   readonly topics: ReadonlyMap<string, ListedTopic>;
 }

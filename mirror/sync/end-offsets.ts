@@ -77,7 +77,7 @@ export class EndOffsets {
     }
   }
 
-  /** Verifies that the source's ends are still those of the last check. */
+  /** Verifies that the source's end offsets have not changed since the last check. */
   async confirm(scope: PromotionScope, findings: Findings): Promise<void> {
     const requests = await this.endRequests(scope, findings);
     const source = await this.context.fromSource((source) => source.admin.tryOffsets(requests));
@@ -105,7 +105,7 @@ export class EndOffsets {
     return existing.flatMap(partitionsOf).map((partition) => ({ ...partition, at: 'latest' }));
   }
 
-  /** Returns whether an end is new, or has moved. */
+  /** Returns whether any end offset is new or has changed. */
   private observe(source: readonly End[]): boolean {
     let hasChanged = false;
     for (const end of source) {

@@ -15,7 +15,7 @@ interface Entry extends FindingSubject {
   readonly sentence: string;
 }
 
-/** The last sentence counts those that did not fit. */
+/** Returns the distinct messages, replacing those beyond the limit with a count. */
 function sentencesOf(entries: readonly Entry[]): string[] {
   const all = [...new Set(entries.map(({ sentence }) => sentence))];
   const keptCount = maxSentences - 1;
@@ -51,7 +51,7 @@ export class Findings {
     return sentencesOf(this.having('refuse', 'block', 'wait'));
   }
 
-  /** The blockers that a healthy mirror does not have, even while applications use its source. */
+  /** The blockers that indicate a fault, excluding those expected while applications still use the source. */
   get failures(): string[] {
     return sentencesOf(this.having('refuse', 'block'));
   }
@@ -68,17 +68,17 @@ export class Findings {
     return this.entries.some(({ severity }) => severity === 'refuse');
   }
 
-  /** Something is left out, and a promotion does not need it. */
+  /** Records an omission that does not block a promotion. */
   skip(sentence: string): void {
     this.add('skip', sentence);
   }
 
-  /** Nothing is wrong, but a promotion must wait. */
+  /** Records a normal condition that delays a promotion. */
   wait(sentence: string): void {
     this.add('wait', sentence);
   }
 
-  /** Something is left out that a promotion needs. */
+  /** Records an omission that blocks a promotion. */
   block(sentence: string): void {
     this.add('block', sentence);
   }

@@ -17,7 +17,9 @@ type Configs = ReadonlyMap<string, string>;
 
 export class GroupConfigs {
   private readonly context: SyncContext;
-  /** By group. Only these are removed when the source removes them, so an operator's own configs stay. */
+  /**
+   * The copied configs, by group. Only these are deleted when the source deletes them, which preserves local overrides.
+   */
   private readonly copied = new Map<string, Map<string, string>>();
 
   constructor(context: SyncContext) {

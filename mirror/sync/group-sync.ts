@@ -86,7 +86,7 @@ export class GroupSync {
       const { groupId } = group;
       const findings = all.about({ group: groupId });
       return findings.attempt(`The offsets of group ${groupId} cannot be read at the source`, async () => {
-        // This comes first, because a member commits when it leaves.
+        // Check for members before reading the offsets, because a member commits when it leaves.
         const isActive = scope !== undefined && (await this.context.fromSource((source) => hasMembers(source, group)));
         const { positions, pendingTopics } = await this.context.fromSource((source) =>
           readPositions(source, group, (topic) => own.has(topic)),
@@ -109,7 +109,10 @@ export class GroupSync {
     return found;
   }
 
-  /** Groups that were copied before, but not now. A list omits hidden groups, so each is requested by its name. */
+  /**
+   * Checks previously copied groups that this run did not copy. Listings omit unauthorized groups, so each is requested
+   * by name.
+   */
   private async checkFormer(
     former: ReadonlyMap<string, ReadonlySet<string>>,
     here: Groups,

@@ -108,8 +108,8 @@ export async function createTopic(
 }
 
 /**
- * Waits until this broker's metadata has the partitions, because the other tasks take the mirror's topics from it.
- * `counts` has the number of partitions by topic. A topic may be deleted at once, so the wait is limited.
+ * Waits until this broker's metadata, which the other tasks rely on, shows the partition counts in `counts`. The wait
+ * is bounded, because a topic may be deleted in the meantime.
  */
 export async function untilKnown({ options, signal }: SyncContext, counts: ReadonlyMap<string, number>): Promise<void> {
   const isKnown = ([name, count]: [string, number]) => (options.topics().get(name)?.partitionCount ?? 0) >= count;

@@ -12,9 +12,10 @@ export interface LogBounds {
 }
 
 /**
- * - `changes`: what has changed since it was last copied, so that offsets that were deleted here do not come back.
- * - `renewal`: also what is still equal here. A group without members loses offsets that are not committed again.
- * - `differences`: also what is missing here.
+ * Selects the offsets to write:
+ * - `changes`: those changed since the last copy, so that locally deleted offsets are not restored.
+ * - `renewal`: also those that still match locally, because an empty group's offsets expire unless recommitted.
+ * - `differences`: also those that are missing locally.
  */
 export type WriteRule = 'changes' | 'renewal' | 'differences';
 

@@ -5,7 +5,7 @@ import type { FindingSubject } from './findings.ts';
 
 export class PromotionScope {
   readonly quietMs: number;
-  /** Whether the topic is promoted, with or without proof. */
+  /** Whether the promotion includes a topic, even if its checks are waived. */
   readonly includes: Selection;
   readonly waivedLogStarts: ReadonlySet<string>;
   private readonly waivedTopics: ReadonlySet<string>;

@@ -1,6 +1,6 @@
 /**
- * The task that copies schemas. It writes to the registry's topic as a gateway does, so it needs no gateway on this node,
- * and takes turns with those that run.
+ * The task that copies schemas. It writes directly to the schema topic with the gateways' single-writer protocol, so it
+ * needs no gateway on this node and can coexist with running ones.
  */
 import { mirrorNameKey } from '../../engine/base/mirror.ts';
 import { KafkaSchemaLog } from '../../gateway/registry/schema-log.ts';

@@ -64,7 +64,7 @@ export class SyncRunner {
   /** Resolves when the context is closed. */
   async runPeriodically(): Promise<void> {
     const { signal, definition } = this.context;
-    // The first records arrive within moments, and their offsets should not take a whole interval.
+    // Retry early at first, so that offsets for newly mirrored records need not wait a whole interval.
     for (let earlyPauseMs = firstEarlyPauseMs; !signal.aborted; earlyPauseMs *= 2) {
       const { isEarly } = await this.run('periodic');
       await pause(Math.min(definition.refreshIntervalMs, isEarly ? earlyPauseMs : Infinity), signal);

@@ -1,4 +1,4 @@
-/** The configs of a mirrored topic, from those of the source's. Pure. */
+/** Derives a mirrored topic's configs from the source topic's. Pure. */
 import { configSource } from '../../client/describe-configs.ts';
 import { type ConfigExclusions, configExclusion, copiesConfig } from '../../engine/base/mirror-selection.ts';
 import { topicKeys } from '../../engine/metadata/config/definitions.ts';

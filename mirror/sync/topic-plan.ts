@@ -1,4 +1,4 @@
-/** What a mirror does about a source topic that matches its patterns, and is not one of its topics yet. Pure. */
+/** Decides what to do with a source topic that matches the mirror's patterns but is not mirrored yet. Pure. */
 import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
 import { restoreKey } from '../../engine/base/restore.ts';
 import { configValue, type ListedTopic } from './described-topics.ts';

@@ -1,4 +1,4 @@
-/** The task that creates a mirror's topics, and lets their partitions and configs follow the source's. */
+/** The task that creates a mirror's topics, and keeps their partition counts and configs in sync with the source. */
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
@@ -56,7 +56,7 @@ export async function syncTopics(
   if (error !== null) findings.skip(`Progress and failures are not stored, so a restart would lose them: ${error}`);
 
   findings.count = own.size;
-  // Always the same broker, because the values of topic configs depend on its own configs.
+  // Always query the same broker, because a topic's effective configs depend on that broker's defaults.
   const run = new TopicRun(context, findings, brokerIds[0]!, onAdded);
   for (const some of inPieces(added, resourcesPerRequest)) await run.add(some);
   for (const some of inPieces(followed, resourcesPerRequest)) await run.follow(some, own);
@@ -69,7 +69,7 @@ export async function syncTopics(
 }
 
 class TopicRun {
-  /** Of the topics that this run has added or grown. */
+  /** The partition counts of the topics that this run has added or expanded. */
   readonly partitionCounts = new Map<string, number>();
   private readonly context: SyncContext;
   private readonly findings: Findings;
@@ -201,7 +201,7 @@ class TopicRun {
     return copied;
   }
 
-  /** The schema task could not write to a mirrored topic. */
+  /** The schema task must write to the schema topic, which would be read-only if it were mirrored. */
   private isLeftToSchemaTask({ name }: ListedTopic): boolean {
     if (name !== schemasTopic || this.context.definition.schemaRegistryUrl === null) return false;
     this.findings.skip(`Topic ${name} is not mirrored, because schemas are copied from the source's registry.`);
@@ -231,7 +231,7 @@ class TopicRun {
     });
   }
 
-  /** Has no entry for a topic that does not exist. */
+  /** Omits topics that do not exist. */
   private async describeHere(names: readonly string[]): Promise<Map<string, TopicWithConfigs | KafkaError>> {
     const { topics } = await listTopics(this.context.local, names);
     const found = [...topics.values()].filter((topic) => topic.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);

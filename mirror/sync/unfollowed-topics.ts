@@ -37,7 +37,7 @@ export class AbsentTopics {
   }
 }
 
-/** `--exclude-topics` is the operator's decision about a topic, whereas a changed `--topics` may lose one by mistake. */
+/** `--exclude-topics` drops a topic deliberately, whereas a change to `--topics` may drop one by mistake. */
 export function reportUnselected(
   { definition, options }: SyncContext,
   listed: readonly string[],

@@ -50,7 +50,7 @@ export const folders = {
   segments: 'segments/saved/',
   pins: 'pins/',
   locks: 'locks/',
-  // Below `locks/`, where the user of a backup may already delete objects.
+  // Stored under `locks/`, where backup credentials already have delete permission.
   checkpoints: 'locks/checkpoint-',
 } as const;
 

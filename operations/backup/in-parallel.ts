@@ -1,4 +1,7 @@
-/** Processes at most `max` items at a time. After a failure no more start, and it is thrown when the rest have ended. */
+/**
+ * Processes at most `max` items concurrently. After a failure, starts no more items, and throws once the running ones
+ * finish.
+ */
 export async function inParallel<T>(items: Iterable<T>, max: number, work: (item: T) => Promise<void>): Promise<void> {
   const left = items[Symbol.iterator]();
   const failures: unknown[] = [];

@@ -64,11 +64,13 @@ export interface PartitionEntry {
   /** In order; each begins where the one before ends, and the last ends at `endOffset`. */
   readonly segments: readonly SegmentEntry[];
   /**
-   * Transactions without a marker below `endOffset`. No partition of the backup has their commit marker, and their
-   * offsets are not among those of the groups: a restore aborts them.
+   * Transactions without a marker below `endOffset`. The backup contains neither their commit markers nor their offset
+   * commits, so a restore aborts them.
    */
   readonly openTransactions: readonly OpenTransaction[];
-  /** When compacted records were last copied again, and their size then. */
+  /**
+   * The time and size of the partition's last full copy, which determine when a compacted partition is copied afresh.
+   */
   readonly base: { readonly takenAtMs: number; readonly sizeBytes: number };
 }
 
@@ -94,7 +96,10 @@ export interface SegmentEntry {
   readonly hasAborts: boolean;
   /** Whether the segment has delayed batches, which must not be served to consumers as stored. */
   readonly hasDelayMarks: boolean;
-  /** Compaction had removed records from it. Absent if that is not known: in older backups and copies from the tier. */
+  /**
+   * Whether compaction had removed records from the segment. Absent if unknown, as in older backups and copies from
+   * tiered storage.
+   */
   readonly hasGaps?: boolean;
   /** CRC-32C. Null: the server copied the segment from tiered storage, and only its batches have checksums. */
   readonly checksums: { readonly log: number; readonly indexes: number } | null;
@@ -106,7 +111,10 @@ export interface GroupsPart {
   readonly historyFromMs: number;
   /** `history` has the last commit of each span of this length; 0 if it has every commit. */
   readonly historyStepMs: number;
-  /** Commits from before this time may be missing, because they were compacted or too many. Absent if none are. */
+  /**
+   * Commits before this time may be missing because of compaction or the history limit. Absent if the history is
+   * complete.
+   */
   readonly incompleteUntilMs?: number;
   /** The offsets that were deleted since `historyFromMs`. Older backups lack this list, and every `transaction`. */
   readonly deleted?: readonly OffsetTombstone[];
@@ -207,9 +215,9 @@ export interface Checkpoint {
 
 export interface CheckpointedPartition {
   readonly topicId: string;
-  /** Of the backup that copied the last segment. */
+  /** The time of the backup that copied the last segment. */
   readonly takenAtMs: number;
-  /** It ends where the copy stopped. */
+  /** The partition up to the offset at which the copy stopped. */
   readonly entry: PartitionEntry;
 }
 

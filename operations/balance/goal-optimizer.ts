@@ -5,7 +5,7 @@ import { type Imbalance, measures } from './model.ts';
 
 /** Each round covers every broker and measure. Few are needed, and the limit bounds the planning time. */
 const maxRounds = 40;
-/** What a move costs besides its bytes, so that one move of a gigabyte wins over a thousand of a megabyte. */
+/** The fixed cost of a move, which favors one 1 GB move over a thousand 1 MB moves. */
 const overheadBytes = 1e6;
 /** The search stride grows by one after each run of this many unhelpful partitions. */
 const missesPerSkip = 32;

@@ -1,4 +1,4 @@
-/** A real cluster, as a run sees it. */
+/** Implements `ReassignableCluster` over the Kafka protocol. */
 import assert from 'node:assert/strict';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';

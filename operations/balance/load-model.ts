@@ -87,7 +87,7 @@ interface LoadTarget extends Band {
   readonly share: number;
   /** Normalizes deviations, so that different measures can be summed. */
   readonly unit: number;
-  /** Twice as wide. A load outside of it is brought into the narrow band. */
+  /** Twice as wide as the target band. Only a load outside this band triggers moves back into the target band. */
   readonly tolerated: Band;
 }
 

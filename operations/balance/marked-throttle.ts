@@ -28,7 +28,7 @@ export function isMarkedRate(text: string | null): boolean {
   return text?.endsWith(String(rateMark)) === true;
 }
 
-/** The entries of others, and those of a run. */
+/** Splits a throttled replicas list into foreign entries and a run's own. */
 function splitList(list: string): readonly [string[], string[]] {
   const entries = list.split(',').flatMap((entry) => entry.trim() || []);
   const at = entries.indexOf(listMark);

@@ -25,7 +25,7 @@ export interface ReplicaPlacement extends TopicPartition {
 
 export interface TrafficRates {
   readonly inBytesPerSecond: number;
-  /** To consumers. */
+  /** The rate of bytes sent to consumers. */
   readonly outBytesPerSecond: number;
 }
 
@@ -86,14 +86,14 @@ export interface StuckReplica extends TopicPartition {
 
 export interface BrokerWeights {
   readonly id: number;
-  /** False if it is down, cordoned or leaving. */
+  /** False if the broker is down, cordoned or being drained. */
   readonly takesPart: boolean;
   readonly before: Readonly<Record<LoadMeasure, number>>;
   readonly after: Readonly<Record<LoadMeasure, number>>;
 }
 
 export interface BalancePlan {
-  /** Those that copy least come first. */
+  /** Sorted by the bytes to copy, smallest first. */
   readonly moves: readonly PlannedReassignment[];
   readonly brokers: readonly BrokerWeights[];
   readonly stuck: readonly StuckReplica[];

@@ -95,7 +95,7 @@ function empty(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): S
   return stuck;
 }
 
-/** Moves replicas out of racks that have two more of them than another rack. */
+/** Moves replicas out of racks that hold at least two more of the partition's replicas than another rack. */
 function spreadOverRacks(partitionLoad: PartitionLoad, members: readonly BrokerLoadModel[]): void {
   // Iterate in reverse, so that the leader stays in place.
   for (const from of partitionLoad.brokerLoads.toReversed()) {

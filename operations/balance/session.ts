@@ -2,7 +2,7 @@
 import type { LiveCluster } from './live-cluster.ts';
 import type { RunSettings } from './once.ts';
 
-/** As the command line gives them. */
+/** The command-line flags of commands that move partitions. */
 export interface MoveFlags {
   /** Bytes per second. */
   readonly throttle: number;

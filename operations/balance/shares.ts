@@ -1,4 +1,4 @@
-/** How much of each measure a broker should have. */
+/** Computes each broker's target share of each load measure. */
 
 import { type BrokerLoadModel, firstOfLeader, type PartitionLoad } from './load-model.ts';
 import { measures, sumOf } from './model.ts';

@@ -8,7 +8,7 @@ import { resourceType } from '../../client/describe-configs.ts';
 import { throwIfError } from '../../client/errors.ts';
 import { type BalancedBroker, type ReplicaPlacement, sumOf } from './model.ts';
 
-/** For a call to one broker, which may have died a moment ago. */
+/** A short timeout, because the broker may have just failed. */
 export const askTimeoutMs = 15_000;
 const topicsPerRequest = 1000;
 /** Moves leave this part of each disk free. */

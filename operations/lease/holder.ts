@@ -40,7 +40,7 @@ export function holderText(holder: Omit<LeaseHolder, 'pidNamespace'> | null): st
     : `\`millrace ${holder.command}\` (process ${holder.pid} on ${holder.host})`;
 }
 
-/** One entry of a list config, so it has no comma. */
+/** The result is stored as an entry of a list config, so it must not contain commas. */
 export function encodeHolder(holder: LeaseHolder): string {
   return new URLSearchParams({ ...holder, pid: String(holder.pid) }).toString();
 }

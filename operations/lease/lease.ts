@@ -22,7 +22,7 @@ const silentMs = 1000;
 
 export interface LeaseEnvironment {
   readonly store: ClaimStore;
-  /** Monotonic, and near the milliseconds since 1970. It is never compared with another machine's clock. */
+  /** A monotonic clock that approximates epoch milliseconds. It is never compared with another machine's clock. */
   nowMs(): number;
   /** Ends early when the signal is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
@@ -32,7 +32,7 @@ export interface LeaseEnvironment {
 
 export interface LeaseRequest {
   readonly holder: LeaseHolder;
-  /** How long to wait for the lease. Null refuses as soon as its holder is known to be alive. */
+  /** How long to wait for the lease. With null, acquisition fails as soon as the holder is known to be alive. */
   readonly waitMs: number | null;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
@@ -50,7 +50,7 @@ function isTransient(error: unknown): error is Error {
 export class Lease {
   private readonly environment: LeaseEnvironment;
   private readonly request: LeaseRequest;
-  /** Since when each claim of another command is unchanged, and whether it was seen to change. */
+  /** For each competing claim: how long it has been unchanged, and whether a renewal was ever observed. */
   private watched = new Map<string, { renewal: number | null; sinceMs: number; isAlive: boolean }>();
   /** Own claims that may exist. Each attempt has a new id, so a delayed write cannot restore a revoked claim. */
   private readonly written = new Set<string>();
@@ -130,7 +130,8 @@ export class Lease {
     }
     const blocking = others.find(({ id, holder }) => !this.isExpired(id, holder));
     if (blocking !== undefined) return `${holderText(blocking.holder)} holds it`;
-    // Either its holder sees the revocation at the next renewal, or the reads below see that renewal.
+    // Revoke the expired claims. Either a holder sees the revocation at its next renewal, or the reads below see that
+    // renewal.
     for (const { id } of others) await store.write(id, { holder: null });
     this.id = Array.from({ length: 3 }, () => randomBelow(2 ** 30).toString(36)).join('-');
     this.written.add(this.id);
@@ -178,7 +179,7 @@ export class Lease {
     throw new NoResponse('timeout', 'the broker does not show the claim that the controller has accepted');
   }
 
-  /** One at a time, because each waits to read its own value. */
+  /** Renewals are serialized, because each waits to read back its own value. */
   private renew(): Promise<void> {
     const renewOnce = async (): Promise<void> => {
       const claims = await this.writeAndRead({});

@@ -24,7 +24,7 @@ export type MirrorOptions = Omit<
 
 export interface StoredMirror {
   readonly definition: MirrorDefinition;
-  /** The live brokers that have not confirmed it. */
+  /** The live brokers that have not confirmed the new version. */
   readonly unconfirmed: readonly number[];
 }
 

@@ -1,4 +1,7 @@
-/** Waits until brokers have tried a new or changed mirror, because they may not reach what a command can reach. */
+/**
+ * Waits for the brokers' first run of a new or changed mirror, because a source that the CLI can reach may be
+ * unreachable for them.
+ */
 import type { Client } from '../../client/client.ts';
 import { backOff } from '../../client/with-retries.ts';
 import type { SyncTask } from '../../engine/protocol/mirror-report.ts';

@@ -20,7 +20,7 @@ export interface PartitionPosition extends TopicPartition {
 
 export interface FetchedPositions {
   readonly positions: readonly PartitionPosition[];
-  /** An open transaction has offsets in these topics, and `positions` has those from before it. */
+  /** Topics with pending transactional offsets. For these, `positions` holds the last committed offsets. */
   readonly pendingTopics: readonly string[];
 }
 
@@ -70,7 +70,7 @@ export async function countFinished(
   group: string,
   partitions: readonly TopicPartition[],
 ): Promise<number> {
-  // The ends come first, so that new records do not count as finished.
+  // Read the end offsets first, so that new records do not count as finished.
   const found = await client.admin.tryOffsets(
     partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
   );

@@ -29,8 +29,8 @@ export interface LogResult<Change> {
 }
 
 /**
- * One attempt for each partition, at the leader that its topic names. `take` gets the results of each request at once,
- * so a slow leader does not delay the others' partitions.
+ * Makes one attempt per partition, at the leader in its topic's metadata. `take` receives each response as it arrives,
+ * so a slow leader does not delay other partitions.
  */
 export async function alterLogs<Change extends LogAlteration>(
   client: Client,

@@ -33,7 +33,7 @@ export async function planRecovery(
   mirror: string,
   isSelected: (topic: string) => boolean,
 ): Promise<RecoveryPlan> {
-  // Whenever brokers check a failed partition again, it is aligning for a moment.
+  // A failed partition briefly reports LOG_ALIGNMENT whenever its broker rechecks it.
   const deadlineMs = performance.now() + alignmentTimeoutMs;
   for (let attempt = 0; ; attempt++) {
     const plan = await readPlan(client, mirror, isSelected);
@@ -113,7 +113,7 @@ export async function executeRecovery(
   await moveLogEnds(client, mirror, 'skip', byAction.get('skip') ?? [], errors);
   // With a new version, brokers check their failed partitions again at once.
   await changeMirror(client, mirror, () => ({}));
-  // Until then they report the stored failures.
+  // Brokers keep reporting the stored failures until the partitions are realigned.
   await untilAligned(
     client,
     mirror,

@@ -14,8 +14,8 @@ export function matchingTopics(mirror: string, patterns: readonly string[], topi
 }
 
 /**
- * Null if these topics are stopped already. A name is needed only while the patterns select it, or it is among the
- * `readOnly` topics. Throws CommandError.
+ * Returns null if these topics are already stopped. A topic stays in the stopped list only while the patterns select it
+ * or it is in `readOnly`. Throws CommandError.
  */
 export function stoppingTopics(
   current: MirrorDefinition,

@@ -29,7 +29,7 @@ export async function readOnlyTopics(client: Client, mirror?: string): Promise<R
   });
 }
 
-/** Maps those of the topics that are read-only to their mirror, as `node` or any broker knows it. */
+/** Maps each read-only topic in `names` to its mirror, according to `node` or any broker. */
 export async function mirrorsOfTopics(
   client: Client,
   names: readonly string[],

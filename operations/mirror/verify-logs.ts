@@ -27,7 +27,7 @@ export interface VerifiedPartition extends TopicPartition {
   readonly isCompacted: boolean;
   /** False for a promoted topic, which may have more records locally. */
   readonly isReadOnly: boolean;
-  /** Every Millrace has topic IDs, and no other source hides delayed records from consumers. */
+  /** Only Millrace hides delayed records from consumers, and a source without topic IDs cannot be Millrace. */
   readonly hasSourceId: boolean;
 }
 

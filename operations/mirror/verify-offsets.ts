@@ -10,7 +10,7 @@ import type { MirrorVerification } from './verify-logs.ts';
 export interface OffsetComparison {
   /** The first of the source's offsets that the group has not reached here. */
   readonly behind: (PartitionPosition & { readonly localOffset: number | null }) | null;
-  /** The group has continued here. */
+  /** Whether the group has consumed further in this cluster than at the source. */
   readonly isAhead: boolean;
 }
 

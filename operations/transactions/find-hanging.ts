@@ -24,7 +24,7 @@ export interface OpenTransaction extends TopicPartition {
 }
 
 export interface HangingTransaction extends OpenTransaction {
-  /** Why it may be a live transaction that is missing from the list of transactions. Empty if it certainly hangs. */
+  /** Reasons why this may be a live transaction that ListTransactions omitted. Empty if it is certainly hanging. */
   readonly doubts: readonly string[];
 }
 
@@ -72,7 +72,7 @@ async function partitionsOf(client: Client, transactionalId: string): Promise<Re
     const { topics } = await describeTransaction(client, transactionalId);
     return new Set(topics.flatMap(({ topic, partitions }) => partitions.map((each) => `${topic}-${each}`)));
   } catch (error) {
-    // It expired after it was listed.
+    // The transactional ID expired after it was listed.
     if (error instanceof KafkaError && error.code === errorCode.TRANSACTIONAL_ID_NOT_FOUND) return new Set();
     throw error;
   }

@@ -93,7 +93,7 @@ export interface Resource {
   readonly patternType: number;
 }
 
-/** The content of one entry. */
+/** An ACL entry, without its resource. */
 export interface AclEntry {
   readonly principal: string;
   readonly host: string;

@@ -27,7 +27,7 @@ export interface Entity {
   readonly name: string | undefined;
 }
 
-/** Options that name type and entity at once, in the order in which the command looks at them. */
+/** Options that specify both the entity type and the name, in the order in which they are checked. */
 const shortForms: readonly (readonly [option: string, type: EntityType, help: string])[] = [
   ['topic', 'topics', 'The topic.'],
   ['client', 'clients', 'The client id.'],

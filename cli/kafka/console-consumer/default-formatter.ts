@@ -1,4 +1,4 @@
-/** Lines as Apache Kafka's DefaultMessageFormatter writes them, with its properties. */
+/** Formats records like Apache Kafka's DefaultMessageFormatter, and accepts the same properties. */
 import type { ReadRecord } from '../../../client/read-records.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';

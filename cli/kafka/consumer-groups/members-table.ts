@@ -24,7 +24,7 @@ export function membersTable({ group, members, targetEpoch }: GroupDescription, 
     ...(isVerbose ? verboseColumns(targetEpoch) : []),
     ...(isVerbose && isMixed ? [upgradedColumn] : []),
   ];
-  // As in Apache Kafka, the name of a group without members does not affect the widths.
+  // As in Apache Kafka, a group's name affects the column widths only if it has members.
   const widths = columns.map((column) =>
     column === upgradedColumn ? 0 : columnWidth(members.map(column.cell), column.min),
   );

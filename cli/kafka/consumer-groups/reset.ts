@@ -1,4 +1,4 @@
-/** `--reset-offsets`: plans for all groups, which `--execute` carries out. */
+/** `--reset-offsets`: computes each group's new offsets, and commits them with `--execute`. */
 
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../../client/client.ts';
@@ -42,7 +42,7 @@ export async function resetOffsets(
   else showPlans(plans, output);
 }
 
-/** A group that does not exist can be given offsets. */
+/** Offsets can also be reset for a group that does not exist yet. */
 async function stateOf(client: Client, group: string): Promise<string> {
   try {
     return (await describeGroup(client, group)).state;

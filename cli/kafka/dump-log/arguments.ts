@@ -100,7 +100,7 @@ async function chooseDecoder(parsed: ParsedOptions): Promise<RecordDecoder | nul
   return ['print-data-log', ...classOptions].some((name) => parsed.has(name)) ? textDecoder : null;
 }
 
-/** As Java's File writes it: `a//b/` is `a/b`. */
+/** Normalizes a path like Java's File: `a//b/` becomes `a/b`. */
 function normalPath(path: string): string {
   return path.replace(/\/+/g, '/').replace(/(.)\/$/, '$1');
 }

@@ -22,7 +22,7 @@ import { fieldsOfOldRecord, type RecordFields, textOf } from './record-fields.ts
 
 export interface RecordOptions {
   readonly skipsMetadata: boolean;
-  /** Null prints no keys and values. */
+  /** Null omits keys and values. */
   readonly decoder: RecordDecoder | null;
 }
 
@@ -110,7 +110,7 @@ async function dumpOld(
   }
 }
 
-/** Key and value as the decoder reads them, after the metadata if that is shown. */
+/** Formats the decoded key and value, which follow the record metadata unless it is skipped. */
 function contents(decoder: RecordDecoder, record: RecordFields, skipsMetadata: boolean): string {
   const { key, payload } = decoder(record);
   const parts = [...(key === null ? [] : [`key: ${key}`]), ...(payload === null ? [] : [`payload: ${payload}`])];

@@ -53,7 +53,7 @@ export class IndexFile implements Disposable {
     return low === 0 ? 0 : this.positionAt(low - 1);
   }
 
-  /** Whether zeros begin at this entry. */
+  /** Whether this entry is part of the zero padding after the last one. */
   isBehindLast(index: number): boolean {
     return index > 0 && this.offsetAt(index) === this.baseOffset;
   }

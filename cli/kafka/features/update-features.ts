@@ -36,7 +36,7 @@ export function newLevels(change: Change, given: Arguments): ReadonlyMap<string,
 
 function levelsOfRelease(change: Change, metadataVersion: number): ReadonlyMap<string, number> {
   const levels = features.map((row) => [row.name, defaultFeatureLevel(row, metadataVersion)] as const);
-  // There is no upgrade to 0.
+  // An upgrade skips features whose target level is 0.
   const wanted = levels.filter(([, level]) => change !== 'upgrade' || level > 0);
   return new Map([[metadataVersionFeature, metadataVersion], ...wanted]);
 }

@@ -24,7 +24,7 @@ function bestWidths(names: readonly string[], width: number): number[] {
     for (let at = 0; at < names.length; at += lineCount) {
       widths.push(gap + names.slice(at, at + lineCount).reduce((longest, name) => Math.max(longest, name.length), 0));
     }
-    // Fewer columns may be in use than were tried.
+    // The names may fill fewer than `count` columns.
     if (widths.length === count && widths.reduce((sum, each) => sum + each, 0) <= width) return widths;
   }
   return [0];

@@ -42,7 +42,7 @@ function* findIn(node: MetadataNode, [part, ...rest]: readonly Part[], path: rea
   }
 }
 
-/** Names may hold backslashes themselves. */
+/** A name may contain literal backslashes, so try the text both as written and unescaped. */
 function partOf(text: string): Part {
   const pattern = patternOf(text);
   return pattern ?? [text, text.replace(/\\(.)/g, '$1')];

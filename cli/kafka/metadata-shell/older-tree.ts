@@ -1,6 +1,6 @@
 /**
- * The paths of the shells of Kafka 2.8 to 3.4, which many documents show. They lead to the same state, and `ls /` does
- * not list them.
+ * The paths used by the Kafka 2.8 to 3.4 shells, which many guides still show. They expose the same state, but `ls /`
+ * does not list them.
  */
 import type { TopicId } from '#engine/base/brands.ts';
 import { configResourceType } from '#engine/metadata/config/codes.ts';
@@ -125,7 +125,10 @@ function acls(state: ImageState): MetadataDirectory {
   return directoryOf(all, (acl) => json(recordShapes.AccessControlEntryRecord, acl));
 }
 
-/** A directory for each part of an entity, its kind and then its name, sorted by kind: `client-id/app/user/alice`. */
+/**
+ * Each component of a quota entity adds two directory levels, type and name, sorted by type:
+ * `client-id/app/user/alice`.
+ */
 type Quotas = Map<string, Quotas | number>;
 
 function quotas(state: ImageState): MetadataDirectory {

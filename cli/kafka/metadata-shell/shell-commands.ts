@@ -1,4 +1,4 @@
-/** The commands of the shell. Each returns lines: Apache Kafka's shell prints errors among them, too. */
+/** The shell's commands. Each returns its output lines, which include errors, as in Apache Kafka's shell. */
 import { columns } from './columns.ts';
 import { type Found, find } from './glob.ts';
 import { type MetadataDirectory, type MetadataNode, sortedNames } from './metadata-node.ts';

@@ -101,7 +101,7 @@ function integer(given: Arguments, name: string): number | undefined {
   throw refuse(`argument --${name}: could not convert '${text}' to a whole number`);
 }
 
-/** Throws UsageError unless the number is above zero or not given. */
+/** Throws UsageError if the value is given but not positive. */
 function positive(given: Arguments, name: string): number | undefined {
   const value = integer(given, name);
   if (value === undefined || value > 0) return value;

@@ -1,4 +1,4 @@
-/** Replicas in the log directories of their brokers. */
+/** Finds and changes the log directories of replicas. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';

@@ -8,7 +8,7 @@ const debuggingReplica = -2;
 
 export interface ReplicaFetchSettings {
   readonly maxWaitMs: number;
-  /** For each partition. */
+  /** The fetch size limit per partition. */
   readonly maxBytes: number;
 }
 

@@ -1,4 +1,4 @@
-/** `--reset-offsets`: a plan for one group, which `--execute` carries out. */
+/** `--reset-offsets`: computes a group's new start offsets, and applies them with `--execute`. */
 import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from '../../../client/ask-leaders.ts';
 import type { Client } from '../../../client/client.ts';
@@ -34,7 +34,7 @@ export async function resetShareOffsets(
   }
 }
 
-/** A group that does not exist can be given offsets. */
+/** Offsets can also be reset for a group that does not exist yet. */
 async function requireEmpty(client: Client, group: string): Promise<void> {
   try {
     const { members } = await describeShareGroup(client, group);

@@ -9,7 +9,7 @@ import type { Output } from '../../kit/say.ts';
 import { type Column, tableOf } from '../share-groups/describe.ts';
 import { topologyText } from './topology-text.ts';
 
-/** Returns the status of the command. Throws KafkaError. */
+/** Returns the exit status. Throws KafkaError. */
 export async function describeStreamsGroups(
   client: Client,
   names: readonly string[],
@@ -92,7 +92,7 @@ function tasksText({ activeTasks: ACTIVE, standbyTasks: STANDBY, warmupTasks: WA
     .join('');
 }
 
-/** The partitions of active tasks. One without a committed offset lags by all of its records. */
+/** The lag of the active tasks' partitions. Without a committed offset, all of a partition's records count as lag. */
 async function lagTable(client: Client, group: DescribedGroup, isVerbose: boolean): Promise<string> {
   const partitions = group.members
     .flatMap(({ assignment }) => partitionsOfTasks(group, assignment.activeTasks))

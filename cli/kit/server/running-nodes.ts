@@ -1,4 +1,4 @@
-/** Finds the processes that are nodes, and selects those that a command names. */
+/** Finds running node processes, and selects them by ID or role. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';

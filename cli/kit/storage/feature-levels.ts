@@ -1,4 +1,4 @@
-/** The feature levels of a new cluster, and queries about features that need no cluster. */
+/** Computes a new cluster's feature levels, and answers offline queries about features. */
 
 import {
   defaultFeatureLevel,
@@ -127,7 +127,7 @@ function checkLevel(row: FeatureRow, levels: ReadonlyMap<string, number>, metada
   }
 }
 
-/** `version-mapping`: the levels that a new cluster of a release has. Throws CommandError. */
+/** `version-mapping`: the default feature levels of a release. Throws CommandError. */
 export function versionMapping(release: string | undefined): string[] {
   const level = release === undefined ? latestMetadataVersion : releaseMetadataVersion(release);
   const rows = features.map((row) => `${row.name}=${defaultFeatureLevel(row, level)}`);

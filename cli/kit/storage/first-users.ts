@@ -1,6 +1,4 @@
-/**
- * `--add-scram`: users that can authenticate with SCRAM from the start, which brokers need to authenticate themselves.
- */
+/** `--add-scram`: the initial SCRAM credentials, which brokers need for inter-broker authentication. */
 import { fromBase64 } from '#engine/base/base64.ts';
 import { digests } from '#engine/io/digests.ts';
 import { recordKey } from '#engine/metadata/metadata-record.ts';

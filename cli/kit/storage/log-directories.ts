@@ -20,7 +20,7 @@ export function logDirectoryPaths(config: BrokerConfig): string[] {
   return [...new Set([...config.logDirs, config.metadataLogDir].map((path) => resolve(path)))].sort();
 }
 
-/** Opens the directory as a Disk. Its errors are thrown, and not logged as well. */
+/** Opens the directory as a Disk that throws errors without logging them. */
 export function openDirectory(root: string): Disk {
   return new RealDisk({
     root,

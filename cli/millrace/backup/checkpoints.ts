@@ -21,7 +21,7 @@ const maxTimeShare = 0.05;
  */
 const maxAgeMs = 86_400_000;
 
-/** A backup resumes only one of the same kind. */
+/** A backup only resumes a checkpoint for which these fields match. */
 export interface BackupKind extends Pick<Manifest, 'clusterId' | 'selection'> {
   readonly isFull: boolean;
 }

@@ -63,7 +63,7 @@ export class PartitionCopy {
   private readonly epochs = new LeaderEpochs();
   private segments: SegmentEntry[] = [];
   private startOffset: number;
-  /** Everything below is in `segments` or in `builder`. */
+  /** All records below this offset are in `segments` or `builder`. */
   private nextOffset: number;
   private builder: SegmentBuilder | null = null;
   /** One segment is written while the next is read. */

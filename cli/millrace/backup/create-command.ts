@@ -17,7 +17,7 @@ import { BackupMetrics } from './backup-metrics.ts';
 import { type Created, type CreateOptions, createBackup } from './create.ts';
 import { type Properties, type StoreFlags, withDestination } from './open-destination.ts';
 
-/** For a daily job, with some time to spare. */
+/** Suits a daily backup, with two hours of slack. */
 const defaultLateAfterMs = 26 * 3_600_000;
 /** A failed backup is retried after this time, unless the next one is due sooner. */
 const retryMs = 60_000;

@@ -235,7 +235,7 @@ class BackupRun {
     const { tier, parallel } = this.options;
     const topics = await this.planTopics(point);
     const tiered = tier === null ? null : await tieredSegments(client, tier, this.place.segments, signal);
-    // Compacted topics come first, which leaves the cleaner the least time.
+    // Copy compacted topics first, so that the log cleaner has the least time to change them.
     const work = [...topics.values()]
       .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
       .flatMap((topic) => topic.point.ends.map((_, partition) => ({ topic, partition })));

@@ -99,9 +99,10 @@ export class GroupReader {
   }
 
   /**
-   * The groups, with their offsets in these topics. A backup of some topics has only the groups that read them.
+   * Returns the groups with their offsets for these topics. A partial backup includes only the groups that consume
+   * them.
    *
-   * @param canResume false if a topic was left out: the next backup would miss its offsets.
+   * @param canResume false if a topic was omitted, because the next backup would then miss its offsets.
    */
   async finish(topics: readonly TopicPoint[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
     const { client } = this.reading;

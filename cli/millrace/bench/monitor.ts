@@ -7,7 +7,7 @@ import { labelOf } from './results/tables.ts';
 
 const sampleEveryMs = 250;
 
-/** On a terminal it rewrites one line. Elsewhere it prints a line for each step. */
+/** Updates a single progress line on a terminal, and otherwise prints a line per step. */
 export class Monitor implements Disposable {
   readonly timelines: { readonly name: string; readonly samples: TimelineSample[] }[] = [];
   private readonly out: Writable & { readonly isTTY?: boolean; readonly columns?: number };

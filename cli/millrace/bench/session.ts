@@ -48,7 +48,7 @@ export interface SessionOptions {
   readonly maxDiskBytes?: number | undefined;
   readonly threads: number;
   readonly waitMs?: number | undefined;
-  /** Whether a cluster that has other topics is loaded without a prompt. */
+  /** Skips the confirmation prompt for a cluster that has other topics. */
   readonly isConfirmed: boolean;
 }
 
@@ -73,7 +73,7 @@ export class Session {
     this.monitor = new Monitor(streams.stderr);
   }
 
-  /** A failure after the first measurement is part of the report. Before it, it is thrown as a CommandError. */
+  /** Failures after the first measurement are recorded in the report. Earlier ones are thrown as CommandError. */
   async run(work: () => Promise<void>): Promise<BenchReport> {
     const header = reportHeader();
     const interrupt = (): void => void this.interrupt();

@@ -3,7 +3,7 @@
 export interface ClusterShape {
   /** Nodes with the broker role. */
   readonly brokers: number;
-  /** Nodes that are only controllers; 0: the brokers are controllers too. */
+  /** The number of dedicated controllers. With 0, the brokers run in combined mode. */
   readonly controllers: number;
   /** The first port. Each node uses two ports from here on, and HTTP ports at a fixed offset above. */
   readonly basePort: number;

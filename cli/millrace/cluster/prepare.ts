@@ -18,7 +18,7 @@ import {
   layoutProperties,
 } from './layout.ts';
 
-/** Facts that must not change while there is data; they are kept in `cluster.json`. */
+/** Settings that are fixed once the cluster has data. They are stored in `cluster.json`. */
 export interface ClusterFacts {
   readonly clusterId: string;
   readonly shape: ClusterShape;

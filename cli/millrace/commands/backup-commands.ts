@@ -5,7 +5,7 @@ import { durationMs, parseRate, size, unitMs } from '../units.ts';
 
 /** Node's timers are limited to about 24 days. */
 const longestIntervalMs = 24 * unitMs.d;
-/** If `--keep-within 7` meant seconds, it would delete the backups of the last week. */
+/** A unit is required, because reading `--keep-within 7` as seconds would delete the last week's backups. */
 const parseRetention = durationMs(null, 1000);
 
 export function parseTopics(text: string, earlier: readonly string[] = []): string[] {

@@ -1,4 +1,4 @@
-/** Warnings about the schema registry, and about guards that an upgrade has weakened. */
+/** Warnings about the schema registry, and about security settings that an upgrade has weakened. */
 import type { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import type { Obstacle } from '../doctor/advice.ts';

@@ -61,7 +61,7 @@ export function addGroup(program: Command, context: Context): void {
       await context.withClient(command, async (client, { format }) => {
         const rebalances = await rebalancesOf(client, name);
         if (rebalances === null) throw new CommandError(`the coordinator of ${name} has recorded no rebalances`);
-        // This throws for an unknown group, which has no rebalances either.
+        // An unknown group has no rebalances either, so describe it to get the error.
         if (rebalances.length === 0) await describeAnyGroup(client, name);
         if (format === 'table') for (const line of explain(name, rebalances)) context.say(line);
         context.print(rebalanceRows(rebalances, format), format);

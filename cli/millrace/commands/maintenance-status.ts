@@ -90,7 +90,7 @@ export function maintenanceLines({
   return lines;
 }
 
-/** A single voter is a deliberate choice; two look redundant and are not. */
+/** A single voter is a deliberate choice, but two suggest a fault tolerance that they do not provide. */
 export function twoVotersWarning(members: readonly QuorumMember[]): Obstacle[] {
   if (votersIn(members).length !== 2) return [];
   const what = 'The quorum has 2 voters, so the cluster stops when either of them fails.';

@@ -167,7 +167,7 @@ function* rowPanels(): Generator<object> {
 
 /** A file for Grafana's import, or for its provisioning. */
 export function dashboardFile(): string {
-  // 2: the choices are looked up whenever the time range changes.
+  // `refresh: 2` reloads the variable's values whenever the time range changes.
   const choice = { type: 'query', datasource, refresh: 2, sort: 1 };
   const all = { multi: true, includeAll: true, allValue: '.*', current: { text: 'All', value: '$__all' } };
   const list = [

@@ -34,13 +34,15 @@ export interface DeclaredTopic {
 
 export interface DeclaredUser {
   readonly mechanisms: readonly ScramMechanism[];
-  /** Undefined: the user must exist, and keeps the password. */
+  /** If undefined, the user must already exist, and its password is unchanged. */
   readonly password: Secret | undefined;
 }
 
 export interface DeclaredMirror {
   readonly options: MirrorOptions;
-  /** The text of a properties file. Undefined: none for a new mirror, and unchanged for an existing one. */
+  /**
+   * The contents of a properties file. If undefined, a new mirror has no properties and an existing one keeps its own.
+   */
   readonly sourceConfig: Secret | undefined;
 }
 

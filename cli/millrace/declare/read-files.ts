@@ -43,7 +43,7 @@ function mayDeclare(file: string): boolean {
   }
 }
 
-/** Returns null if the path is not a folder. */
+/** Returns null if the path is not a directory. */
 function filesIn(path: string, pattern: RegExp): string[] | null {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return null;
   const names = readdirSync(path, { recursive: true, encoding: 'utf8' });

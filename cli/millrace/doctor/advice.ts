@@ -67,7 +67,7 @@ function certificateText({ certificate }: Extract<Reached, { kind: 'tls' }>): st
   return name === undefined ? '' : `, with a certificate for ${String(name)} until ${certificate.valid_to}`;
 }
 
-/** The line that would make a broker advertise an address that this client reaches. */
+/** Suggests an `advertised.listeners` line with an address that this client can reach. */
 export function nameAddress(
   asked: Address,
   member: Address & { readonly nodeId: number },

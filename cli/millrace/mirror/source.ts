@@ -1,4 +1,4 @@
-/** The commands' own connection to the source of a mirror. It uses the properties that the brokers get. */
+/** Connects the CLI to a mirror's source cluster, with the same client properties that the brokers use. */
 import { unescape as decoded } from 'node:querystring';
 import { isError } from '../../../client/ask-leaders.ts';
 import { type Client, connect } from '../../../client/client.ts';

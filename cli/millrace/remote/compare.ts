@@ -21,10 +21,10 @@ export interface CheckRules {
 }
 
 /**
- * - `orphan`: this cluster wrote it, and no longer knows it. Only these may be removed.
- * - `needed`: this cluster wrote it for a partition whose records are not all listed.
- * - `recent`: it would be an orphan if it were older.
- * - `foreign`: nothing proves that this cluster wrote it.
+ * - `orphan`: written by this cluster, but no longer in its metadata. Only orphans may be removed.
+ * - `needed`: written by this cluster for a partition whose metadata has gaps.
+ * - `recent`: too new to be declared an orphan.
+ * - `foreign`: not provably written by this cluster.
  */
 export type Standing = 'orphan' | 'needed' | 'recent' | 'foreign';
 

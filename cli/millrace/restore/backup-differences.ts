@@ -6,10 +6,10 @@ import { some } from './notes.ts';
 import type { PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 
-/** The warning of a backup whose copy of a partition may lack keys. */
+/** Matches the backup warning that a compacted partition may be missing keys. */
 const overtaken = /^(\S+)-(\d+) was compacted faster/;
 
-/** The warning of a backup that has less of one topic than expected. */
+/** Matches the backup warnings about records missing from a topic. */
 const ofTopic = /^topic (\S+): /;
 
 export async function hasTransactions(topics: PlannedRecords['topics'], among: readonly ChosenTopic[]) {

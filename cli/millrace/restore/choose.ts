@@ -12,7 +12,7 @@ export interface BackedTopic {
 }
 
 export interface ChosenTopic extends BackedTopic {
-  /** With `--at`: the same topic in the last backup before that time, if `manifest` is from after it. */
+  /** If `manifest` is later than the `--at` time, the same topic in the last backup before that time. */
   readonly before: BackedTopic | null;
 }
 
@@ -33,7 +33,7 @@ export interface Backups {
   lacksBeginning(topic: BackedTopic): Promise<boolean>;
 }
 
-/** `wanted` null: all topics. `atMs` null: the newest state. Throws CommandError. */
+/** A null `wanted` selects all topics, and a null `atMs` the latest state. Throws CommandError. */
 export async function choose(backups: Backups, wanted: readonly string[] | null, atMs: number | null): Promise<Choice> {
   const split = atMs === null ? backups.ids.length : await countUntil(backups, atMs);
   const [earlierIds, laterIds] = [backups.ids.slice(0, split).reverse(), backups.ids.slice(split)];

@@ -12,14 +12,14 @@ interface Timeline {
   readonly topic: string;
   readonly partition: number;
   readonly changes: Change[];
-  /** The last change, unless that is a deletion. Only this one has a leader epoch and metadata. */
+  /** The last commit, or null if the offset was deleted. Earlier commits have no leader epoch or metadata. */
   current: GroupOffset | null;
 }
 
 export interface Position extends Pick<Timeline, 'group' | 'isShare' | 'topic' | 'partition'> {
   /** Null: the group had no offset. */
   readonly commit: Pick<GroupOffset, 'offset' | 'leaderEpoch' | 'metadata'> | null;
-  /** False: the group may have committed again by then, or lost its offset. */
+  /** False if the offset may have been overwritten or deleted by the restore time. */
   readonly isExact: boolean;
   /** The group commits transactionally, so an earlier offset duplicates its output. */
   readonly isTransactional: boolean;
@@ -50,7 +50,7 @@ function pendingOf(timeMs: number, transaction: CommitTransaction): Pending {
   return { marker: { producerEpoch: transaction.markerEpoch, timeMs }, isCommit: true, lastData: transaction };
 }
 
-/** The markers of `__consumer_offsets` are evidence like those of any partition. */
+/** Transaction markers in `__consumer_offsets` count as evidence, like those in data partitions. */
 export function* evidenceIn(part: GroupsPart, atMs: number): Generator<Evidence> {
   for (const { changes } of timelinesOf(part).values()) {
     const byProducer = new Map<string, Pick<Evidence, 'ended' | 'pending'>>();

@@ -76,7 +76,7 @@ export function restoringConfigs(source: string): Map<string, string> {
 export interface Contents {
   /** The latest timestamp in the oldest segment; Infinity without records. */
   readonly oldestMs: number;
-  /** Of the largest partition. */
+  /** The size of the largest partition. */
   readonly sizeBytes: number;
 }
 

@@ -1,9 +1,9 @@
 /** How the restored state may differ from the one that the cluster had at the time of the restore. */
 
 export type DifferenceKind =
-  /** The topic comes from a backup that was taken before that time. */
+  /** The topic comes from a backup taken before the restore time. */
   | 'earlier-state'
-  /** Two topics had the name, and the time of the change is not known. */
+  /** The topic was recreated at an unknown time. */
   | 'other-topic'
   | 'left-out'
   | 'empty'
@@ -29,8 +29,8 @@ export interface RestoreDifference {
   readonly partitions?: readonly number[];
   readonly groups?: readonly string[];
   /**
-   * True if the restore needs `--accept-differences`: the result may be a state that never existed. Otherwise it has
-   * values that the cluster had at the time of a backup.
+   * True if the restored state may never have existed, which requires `--accept-differences`. Otherwise the restored
+   * values match the cluster at the time of some backup.
    */
   readonly needsFlag: boolean;
   readonly text: string;

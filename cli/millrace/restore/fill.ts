@@ -97,7 +97,7 @@ function endOf(batches: Uint8Array): number {
   return storedLastOffset(batches, lastAt) + 1;
 }
 
-/** Everything that the log must have from `fromOffset` on. */
+/** Yields the batches that remain to be written, starting at `fromOffset`. */
 async function* remaining({ timeMs }: PlannedTopic, { records, restorePoint }: PlannedPartition, fromOffset: number) {
   let nextOffset = fromOffset;
   for await (const run of records.batches(Math.max(fromOffset, records.history.startOffset), restorePoint.endOffset)) {

@@ -56,7 +56,7 @@ export interface PlannedPartition {
 export interface PlannedTopic {
   readonly name: string;
   readonly chosen: ChosenTopic;
-  /** The value of its `restoreKey`. */
+  /** The value of the topic's `restoreKey` config. */
   readonly source: string;
   /** Whether an interrupted restore already created the topic. */
   readonly isBegun: boolean;
@@ -210,7 +210,7 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   const { entry, manifest } = chosen;
   const sources = planned.map(({ records }) => records);
   const name = options.as ?? entry.name;
-  // The later backup may have the very mistake that the restore is to undo.
+  // Prefer the earlier backup's settings, because the later one may contain the mistake that is being undone.
   const then = (chosen.before ?? chosen).entry;
   const hasTier = target.tierAddress !== null;
   const { replicationFactor, configs, notes } = fitted(then, target.brokerCount, hasTier, options.replicationFactor);

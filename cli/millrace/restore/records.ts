@@ -1,4 +1,4 @@
-/** Which records each partition gets. It only reads the backups. */
+/** Determines the records to restore for each partition, without writing anything. */
 
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';

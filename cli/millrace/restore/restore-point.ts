@@ -21,16 +21,16 @@ export interface Closing {
 }
 
 export interface RestorePoint {
-  /** Exclusive. The markers follow from here on. */
+  /** The exclusive end of the restored records. The added markers start at this offset. */
   readonly endOffset: number;
   readonly closings: readonly Closing[];
 }
 
 /** A transactional producer at some offset. */
 export interface ProducerFacts {
-  /** Its last batch, while a transaction is open. */
+  /** The producer's last batch, if it has an open transaction. */
   open: Stamp | null;
-  /** Its last marker. `timeMs` is -1 if only the epoch is known. */
+  /** The producer's last marker. `timeMs` is -1 if only the epoch is known. */
   ended: Stamp | null;
 }
 
@@ -58,10 +58,10 @@ export class RestorePointFinder {
   private tail: BatchFacts[] = [];
   /** Producers with an open transaction at the last batch. */
   private readonly open = new Set<bigint>();
-  /** The producers that were open at the first marker after the restore time; null before that marker. */
+  /** The producers with an open transaction at the first marker after the restore time; null until that marker. */
   private awaited: Set<bigint> | null = null;
 
-  /** `hasTransactions` false: no transactional producer is known in the rest of the partition. */
+  /** `hasTransactions` is false if the rest of the partition has no known transactional producer. */
   constructor(atMs: number, fromOffset: number, producers: Map<bigint, ProducerFacts>, hasTransactions: boolean) {
     this.atMs = atMs;
     this.endOffset = fromOffset;
@@ -70,7 +70,7 @@ export class RestorePointFinder {
     for (const [id, { open }] of producers) if (open !== null) this.open.add(id);
   }
 
-  /** False: later batches cannot change the restore point. */
+  /** Returns false once later batches can no longer change the restore point. */
   take(batch: BatchFacts): boolean {
     const { kind, producerId, timeMs } = batch;
     if (kind !== 'plain') this.tail.push(batch);
@@ -81,7 +81,8 @@ export class RestorePointFinder {
       this.awaited?.delete(producerId);
       if (timeMs > this.atMs) this.awaited ??= new Set(this.open);
     }
-    // A marker within the restore time proves that all earlier records are too, even those with future timestamps.
+    // A marker at or before the restore time proves that all earlier records were written by then, whatever their
+    // timestamps.
     if (!this.isPast || (isMarker(batch) && timeMs <= this.atMs)) this.moveTo(batch.nextOffset);
     if (!this.isPast) return true;
     if (this.tail.length >= maxTailBatches) return false;

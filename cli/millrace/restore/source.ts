@@ -25,7 +25,7 @@ export interface Scan {
   readonly finder: RestorePointFinder;
   /** The first offset from `certainOffset` on that compaction has removed; infinite if none was seen. */
   readonly firstGapOffset: number;
-  /** The oldest timestamp among the last batches before the time that the earlier backup does not have. */
+  /** The oldest timestamp among the last batches before the restore time, excluding those in the earlier backup. */
   readonly oldestMs: number;
 }
 

@@ -22,7 +22,7 @@ export interface TargetCluster {
   readonly defaultReplicationFactor: number;
   /** The bucket or directory of its tiered storage; null if it has none. */
   readonly tierAddress: string | null;
-  /** All topics but Kafka's internal ones, each with its `restoreKey`; that is empty for a topic in use. */
+  /** Maps each non-internal topic to its `restoreKey` value, which is empty unless the topic is being restored. */
   readonly topics: ReadonlyMap<string, string>;
 }
 

@@ -1,4 +1,4 @@
-/** How a restored topic may differ from the topic at that time. Pure. */
+/** Determines how a restored topic may differ from its state at the restore time. Pure. */
 import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
@@ -105,7 +105,7 @@ function recordRules(topic: ChosenTopic): Rule[] {
       kind: 'compacted',
       needsFlag: true,
       detail({ entry, before, restorePoint, firstGapOffset }) {
-        // A whole log also has the records that replaced the removed ones.
+        // Compaction is harmless if the whole log is restored, because it includes the newer value of each key.
         const isWhole =
           before === undefined && restorePoint.endOffset === entry.endOffset && restorePoint.closings.length === 0;
         return (

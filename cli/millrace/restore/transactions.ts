@@ -97,7 +97,8 @@ function lastMarker(timesMs: readonly number[], nextMs: number, hasEarlyStamps: 
   if (last === 0) return { untilMs: timesMs[0]!, isCertain: true };
   const pausesMs = timesMs.map((timeMs, index) => (timesMs[index + 1] ?? nextMs) - timeMs);
   const finalMs = pausesMs[last]!;
-  // The longest pause ends the transaction, and the one that agrees with the timestamps counts as a long one.
+  // The longest pause between markers ends the transaction. The final pause is weighted as long if the record
+  // timestamps support it.
   const trustsStamps = !hasEarlyStamps && finalMs >= simultaneousMs;
   const finalWeight = Number.isFinite(finalMs) ? Math.max(finalMs, trustsStamps ? longPauseMs : 0) : longPauseMs;
   const weights = pausesMs.with(last, finalWeight);

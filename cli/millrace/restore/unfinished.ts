@@ -9,7 +9,7 @@ import { some } from './notes.ts';
 import { readMark } from './progress-mark.ts';
 import { timeText } from './time.ts';
 
-/** Maps all topics but Kafka's internal ones to their `restoreKey`, which is empty for a topic in use. */
+/** Maps each non-internal topic to its `restoreKey` value, which is empty unless the topic is being restored. */
 export async function restoreMarks(client: Client): Promise<Map<string, string>> {
   const names = (await client.admin.listTopics()).visible.filter((each) => !each.isInternal).map(({ name }) => name);
   const marks = new Map<string, string>();
@@ -27,7 +27,7 @@ export async function restoreMarks(client: Client): Promise<Map<string, string>>
   return marks;
 }
 
-/** One warning for each restore that is running or was interrupted. It sees the topics that the user may describe. */
+/** Returns a warning for each running or interrupted restore, based on the topics that the user may describe. */
 export async function unfinishedRestores(client: Client): Promise<Obstacle[]> {
   const closed = [...(await restoreMarks(client))].filter(([, text]) => text !== '');
   return [...Map.groupBy(closed, ([, text]) => sourceText(text))].map(([source, topics]) => ({

@@ -21,7 +21,7 @@ export interface ScrubOptions extends Pick<CommonOptions, 'format'> {
   readonly throttle?: number;
 }
 
-/** A string says why the broker has no status. */
+/** The broker's status, or the reason why it is unavailable. */
 type Result = ScrubStatus | string;
 
 export async function runScrub(client: Client, options: ScrubOptions, context: Context): Promise<void> {

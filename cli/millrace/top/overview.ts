@@ -30,7 +30,7 @@ export interface Overview {
   readonly groups: readonly GroupTotals[];
 }
 
-/** Longer than a broker waits for the leaders of the partitions that its groups read. */
+/** Exceeds the time that a broker waits for partition leaders when it computes group lag. */
 const timeoutMs = 10_000;
 
 /** Reads the load of all brokers. Each overview covers the time since the one before, so the first has no rates. */

@@ -33,8 +33,8 @@ export const groupRecordName = (groupRecord: GroupRecord): string =>
   `${partitionName(groupRecord)} ${groupRecord.offset} ${groupRecord.group}`;
 
 /**
- * When each group first committed past a record, by `groupRecordName`, as far as the commits are retained. Null if the
- * caller may not read them.
+ * When each group first committed past a record, keyed by `groupRecordName`. Only commits still in the log are found.
+ * Null if the caller may not read them.
  */
 export async function commitTimes(
   client: Client,

@@ -5,7 +5,7 @@ import type { KnownGroup } from './all-groups.ts';
 
 /** How far a group has read in one partition. */
 export interface Progress extends TopicPartition {
-  /** Null: members read the partition, and have committed nothing yet. */
+  /** Null if the partition is assigned but has no committed offset. */
   readonly offset: number | null;
   /** Null: the partition is gone or has no leader. */
   readonly end: number | null;

@@ -15,7 +15,7 @@ import { deletions, plannedDeletions } from './delete-records.ts';
 
 const one = '/console/api/topics/:topic';
 
-/** Topics, what they hold, and the groups that read them. */
+/** Routes for topics, their sizes and their consumer groups. */
 export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] {
   const isInternal = (name: string): boolean => isInternalTopic(name, schemasTopic);
   return [

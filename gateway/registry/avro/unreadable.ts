@@ -83,7 +83,7 @@ class Comparison {
   }
 
   #records(reader: AvroRecord, writer: AvroRecord, path: string, into: Reasons): boolean {
-    // In unions, most pairs end here.
+    // Fast path: most pairs of union branches have different names.
     if (into === null && !isSameName(reader, writer, path, null)) return false;
     const responses = this.#responses.get(reader) ?? new Map<AvroRecord, boolean>();
     this.#responses.set(reader, responses);

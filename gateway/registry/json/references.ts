@@ -121,7 +121,9 @@ function at(file: JsonSchema, pointer: string): JsonSchema | undefined {
   return isSchema(found) ? found : undefined;
 }
 
-/** `$defs` has replaced `definitions`. Many schemas still mix the two names, and Confluent's registry accepts this one. */
+/**
+ * `$defs` replaced `definitions`, but many schemas mix the two. Like Confluent's registry, fall back to `definitions`.
+ */
 function inDefinitions(file: JsonSchema, pointer: string): JsonSchema | undefined {
   return pointer.startsWith('/$defs/') ? at(file, pointer.replace('$defs', 'definitions')) : undefined;
 }

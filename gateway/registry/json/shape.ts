@@ -75,7 +75,7 @@ export interface ArrayPart {
 export interface CombinedPart {
   readonly kind: 'combined';
   readonly by: 'all' | 'any' | 'one';
-  /** Equal alternatives count as one, except for `isSingle`. */
+  /** The distinct alternatives. `isSingle` is determined before duplicates are removed. */
   readonly members: readonly Shape[];
   readonly isSingle: boolean;
 }
@@ -237,7 +237,7 @@ export class ShapeReader {
       case 'null':
         return { kind: type };
       default:
-        // A schema that was stored before its types were checked.
+        // An invalid type, in a schema stored before types were validated.
         return { kind: 'missing' };
     }
   }

@@ -29,7 +29,10 @@ export function valueCheck(schema: string, dependencies: readonly Dependency[]):
 const maxCheckMs = 2000;
 let timed: { readonly script: Script; readonly context: { work?: (() => string | null) | undefined } } | undefined;
 
-/** Without patterns and references, the work is at most the product of the two lengths. Up to this it needs no timer. */
+/**
+ * Without patterns or references, the work is bounded by schema length times value length. Below this limit, no timer
+ * is needed.
+ */
 const maxUntimedWork = 10_000_000;
 
 /** Checks values against one schema within a time limit. */

@@ -258,7 +258,8 @@ export class OptionCodec {
       entries.set(name, this.values(reader, wire, entryField(field, name, scope)!)[0]!);
     }
     const [key, value] = [entries.get('key'), entries.get('value')];
-    // Confluent's registry writes these two in the other order, because its earlier versions did.
+    // For backward compatibility, Confluent's registry writes the value before the key in `precision` and `scale`
+    // entries.
     const isReversed = key?.kind === 'text' && (key.text === 'precision' || key.text === 'scale');
     if (!isReversed || value === undefined) return { kind: 'map', entries };
     return {

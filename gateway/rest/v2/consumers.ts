@@ -24,7 +24,7 @@ export interface ConsumerSettings {
 /** A consumer that is not used for this long is closed, because its caller has probably gone away. */
 const idleMs = 300_000;
 const sweepMs = 10_000;
-/** One user or address can have half of them. */
+/** A single user or address may use up to half of this limit. */
 const maxConsumers = 2000;
 
 /** The client of one consumer. It is closed with the consumer. */

@@ -22,7 +22,7 @@ const servingLine = /serving on |Kafka Server started/;
 const benchProperties = {
   'millrace.metrics.listener': '',
   'millrace.http.listeners': '',
-  // Deleting the topic of a round makes room for the next.
+  // Free a round's disk space promptly for the next round.
   'log.segment.delete.delay.ms': '100',
   'log.initial.task.delay.ms': '100',
 };
@@ -62,7 +62,7 @@ export class LocalNodes implements AsyncDisposable {
     this.command =
       home === undefined ? [process.execPath, join(installation, 'bin/millrace.js')] : [startScriptOf(home)];
     this.security = securedPrefix === undefined ? null : new LocalSecurity(this.directory);
-    // Only numbers and flags are quoted, because other values may be credentials.
+    // Only numeric and boolean values are shown, because others may be credentials.
     const overrides = Object.entries(properties).map(([key, value]) =>
       /^(-?[\d.]+|true|false)$/.test(value) && !/password|secret/.test(key) ? `${key}=${value}` : key,
     );

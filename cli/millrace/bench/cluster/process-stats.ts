@@ -24,7 +24,10 @@ export function ticksPerSecond(): number {
   return knownTicksPerSecond;
 }
 
-/** The fields of /proc/PID/stat from the third on. The second is the name in parentheses and may hold blanks. */
+/**
+ * The fields of /proc/PID/stat, starting with the third. The second is the process name in parentheses, which may
+ * contain spaces.
+ */
 export function statFields(pid: number): string[] {
   const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
   return text.slice(text.lastIndexOf(')') + 2).split(' ');

@@ -4,9 +4,9 @@ import type { LoadPartition, Workload } from './workload.ts';
 /** Partitions with all their clients. They share a thread, because the consumers look batches up in its ledgers. */
 export interface ClientSet {
   readonly partitions: readonly LoadPartition[];
-  /** The indexes of its producers among all. Each writes to all these partitions. */
+  /** The global indexes of the set's producers. Each writes to all of the set's partitions. */
   readonly producers: readonly number[];
-  /** Per subscription. They divide the partitions among them. */
+  /** The number of consumers per subscription, which split the partitions. */
   readonly consumers: number;
 }
 

@@ -58,7 +58,7 @@ export class PrebuiltBatches {
       return { bytes, records, valueBytes };
     };
     const byCount = new Map<number, PrebuiltBatch[]>();
-    // At the highest rate, every batch is full.
+    // At an unlimited rate, every batch is full.
     const minRecords = workload.rate === null ? maxRecords : 1;
     for (let count = maxRecords; count >= minRecords; count = roundedDown(count - 1)) {
       byCount.set(count, await Promise.all(Array.from({ length: variants }, (_, variant) => build(count, variant))));

@@ -29,7 +29,7 @@ export interface ConsumerContext {
   readonly cluster: KnownCluster;
   readonly partitions: readonly LoadPartition[];
   readonly tally: Tally;
-  /** A fetch response has been processed. */
+  /** Called after each fetch response has been processed. */
   wake(): void;
 }
 
@@ -44,7 +44,7 @@ export class LoadConsumer {
   private running: Promise<unknown> = Promise.resolve();
   private failure: unknown = null;
 
-  /** `slots` are indexes in the context's partitions. The member of a group also uses fetch sessions. */
+  /** `slots` are indexes into the context's partitions. A consumer with a group membership also uses fetch sessions. */
   constructor(context: ConsumerContext, ledger: Ledger, slots: readonly number[], membership: LoadMembership | null) {
     this.context = context;
     this.ledger = ledger;

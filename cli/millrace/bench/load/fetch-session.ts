@@ -16,7 +16,7 @@ export interface ConsumerPosition {
 export class LoadFetchSession {
   readonly leader: number;
   readonly positions: ConsumerPosition[];
-  /** It is 0 while the broker keeps no session. */
+  /** The session ID, or 0 if the broker has not created a session. */
   id = 0;
   /** When the last response without errors arrived. */
   fetchedAtMs = Number.NEGATIVE_INFINITY;

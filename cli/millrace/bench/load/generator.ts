@@ -21,11 +21,11 @@ export interface LiveCounts {
   /** Records since the generator started. */
   readonly produced: number;
   readonly consumed: number;
-  /** Since the last sample. It is 0 without a fixed rate. */
+  /** The maximum since the last sample, or 0 if the rate is unlimited. */
   readonly maxLatencyMs: number;
 }
 
-/** Its methods throw CommandError. A round is `prepare`, `produce`, `consume` and `finish`. */
+/** A round calls `prepare`, `produce`, `consume` and `finish`. All methods throw CommandError. */
 export class Generator implements AsyncDisposable {
   private readonly maxThreads: number;
   private readonly threads: GeneratorThread[] = [];

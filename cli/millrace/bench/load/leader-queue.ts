@@ -29,7 +29,7 @@ export interface ProducerContext {
   readonly tally: Tally;
   /** Whether the limits on disk use and on the backlog allow another request. */
   maySend(): boolean;
-  /** A producer may be able to send again. */
+  /** Called when a producer may be able to send again. */
   wake(): void;
   fail(error: unknown): void;
 }
@@ -60,13 +60,13 @@ export class LeaderQueue {
   private readonly sequences: Int32Array;
   private inFlight = 0;
   private batchCount = 0;
-  /** Records that have lingered enough, and how many of them go into one batch. */
+  /** The number of records whose linger time has elapsed, and how many of them go into each batch. */
   private readyRecords = 0;
   private recordsPerBatch = 0;
   /** After a failure, nothing new is sent until these batches are acknowledged. */
   private failed: SentBatch[] | null = null;
 
-  /** `startShare` is how far through its partitions the queue starts. */
+  /** `startShare` selects the first partition, as a fraction of the queue's partition list. */
   constructor(context: ProducerContext, producer: QueueOwner, slots: readonly number[], startShare: number) {
     this.context = context;
     this.producer = producer;
@@ -110,7 +110,7 @@ export class LeaderQueue {
     return never;
   }
 
-  /** Like Apache Kafka's producer, it puts at most one batch for each of the leader's partitions into a request. */
+  /** Takes at most one batch per partition for a request, like Apache Kafka's producer. */
   private takeBatches(leader: number, nowMs: number): SentBatch[] {
     const { workload, batches } = this.context;
     const { producerId, producerEpoch, index: producer } = this.producer;
@@ -157,7 +157,7 @@ export class LeaderQueue {
       tally.valueBytes += prebuilt.valueBytes;
     }
     this.countInFlight(leader, 1);
-    // A retry that fails in the same way reports the cause.
+    // The error can be dropped here, because the retry reports it if it persists.
     const codes = await this.produce(leader, batches).catch(() => null);
     this.countInFlight(leader, -1);
     const nowMs = performance.now();

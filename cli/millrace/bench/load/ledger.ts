@@ -24,7 +24,7 @@ export interface UnreadBatch extends DueRecords {
 export class Ledger {
   unreadBatches = 0;
   unreadBytes = 0;
-  /** At the end of a round, these records are lost. */
+  /** Records that are still unread at the end of a round count as lost. */
   unreadRecords = 0;
   /** Records that were read more often than they were sent. */
   duplicates = 0;

@@ -7,9 +7,9 @@ import type { ConsumerPosition } from './fetch-session.ts';
 const commitIntervalMs = 5000;
 const timeouts = { sessionTimeoutMs: 45_000, heartbeatMs: 3000, rebalanceTimeoutMs: 300_000 };
 
-/** Its methods throw KafkaError or NoResponse. */
+/** All methods throw KafkaError or NoResponse. */
 export class LoadMembership {
-  /** Like librdkafka and franz-go, it commits only the offsets that have advanced. */
+  /** Only offsets that have advanced are committed, as in librdkafka and franz-go. */
   readonly uncommitted = new Set<ConsumerPosition>();
   private readonly member: GroupMember;
   private readonly topic: string;

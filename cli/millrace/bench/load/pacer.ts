@@ -21,7 +21,7 @@ export class Pacer {
   private isWoken = false;
   private isStopped = false;
 
-  /** Without `isPrecise` it only uses timers, which may be a millisecond late but leave the core to others. */
+  /** Without `isPrecise`, the pacer uses only timers, which can be a millisecond late but do not occupy a core. */
   constructor(step: (nowMs: number) => number, expectsResponses: () => boolean, isPrecise: boolean) {
     this.isPrecise = isPrecise;
     this.step = step;

@@ -15,7 +15,7 @@ import type { LoadPartition } from './workload.ts';
 export interface OutgoingBatch {
   readonly partition: LoadPartition;
   readonly prebuilt: PrebuiltBatch;
-  /** It replaces the header of `prebuilt`. */
+  /** Replaces the header of `prebuilt`. */
   readonly header: Uint8Array;
 }
 

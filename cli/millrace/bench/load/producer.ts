@@ -12,7 +12,10 @@ export class LoadProducer {
   private readonly context: ProducerContext;
   private readonly state: QueueOwner;
 
-  /** `slots` are indexes in the context's partitions, and `startShare` is how far through them it starts. */
+  /**
+   * `slots` are indexes into the context's partitions. `startShare` selects the first one to use, as a fraction of the
+   * list.
+   */
   constructor(context: ProducerContext, index: number, slots: readonly number[], startShare: number) {
     const { cluster, partitions } = context;
     const own = slots.map((slot) => partitions[slot]);

@@ -54,7 +54,7 @@ export class Tally {
     this.addLatencies(this.endToEndLatency, batch, nowMs);
   }
 
-  /** Records that were never sent count with the time that they have waited so far. */
+  /** Records that were never sent are counted with their waiting time so far as their latency. */
   abandoned(due: DueRecords, nowMs: number): void {
     this.unsent += due.records;
     for (const histogram of [this.produceLatency, this.endToEndLatency]) this.addLatencies(histogram, due, nowMs);

@@ -14,12 +14,12 @@ import { groupOf, type LoadPartition, type Workload } from './workload.ts';
 
 /** Bounds the memory of a ledger. */
 const maxUnreadBatches = 2_000_000;
-/** At the highest end-to-end rate, producers wait for the consumers when this much is unread besides what is in flight. */
+/** At an unlimited end-to-end rate, producers pause when this many bytes are unread, excluding those in flight. */
 const maxBacklogBytes = 16 * 1024 * 1024;
 const connectsAtOnce = 50;
 /** At this linger or above, sending up to a millisecond late matters less than the CPU cost of polling. */
 const minTimerLingerMs = 5;
-/** A backlog is drained when the lag is below this share of it, or below what is produced in this time. */
+/** A backlog counts as drained when the lag falls below `share` of its size, or below `seconds` worth of production. */
 const drainedLag = { share: 0.01, seconds: 0.1 };
 
 export interface RoundTimes {
@@ -27,7 +27,7 @@ export interface RoundTimes {
   readonly durationMs: number;
   /** Latencies are not recorded during this initial period. */
   readonly leadInMs: number;
-  /** How long after the end overdue records are still sent. */
+  /** The grace period for sending overdue records after the round ends. */
   readonly graceMs: number;
   /** Records are lost if the consumers are at the end of their partitions for this long without seeing them. */
   readonly lossTimeoutMs: number;

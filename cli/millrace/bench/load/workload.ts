@@ -1,4 +1,4 @@
-/** What the generator sends and reads. */
+/** Describes the load that the generator produces and consumes. */
 import type { compressionCodec } from '../../../../engine/base/codec.ts';
 
 export interface Payload {
@@ -28,7 +28,7 @@ export interface Workload {
   readonly topics: number;
   /** Per topic. */
   readonly partitions: number;
-  /** Null: three, or as many as there are brokers. */
+  /** Null means three, capped at the number of brokers. */
   readonly replicas: number | null;
   readonly topicConfigs: Readonly<Record<string, string>>;
   /** Each producer and each consumer has a connection of its own to every leader that it uses. */

@@ -34,7 +34,7 @@ export class Bystander {
     this.topic = topic;
   }
 
-  /** The node that will be killed may follow its partitions, but leads none of them. */
+  /** The node that will be killed may be a follower of the bystander's partitions, but never their leader. */
   static async create(
     session: Session,
     target: BenchTarget,

@@ -13,7 +13,7 @@ import { totalOf } from '../results/summary.ts';
 import type { Grown, StressRun } from './growth.ts';
 import { stallTimeoutMs } from './partition-set.ts';
 
-/** This many of the partitions in use get their first record one at a time, to time it. */
+/** The number of partitions whose first write is timed individually. */
 const timedFirstRecords = 200;
 const reassignmentsPerRequest = 5000;
 

@@ -1,4 +1,7 @@
-/** Very many partitions, numbered across their topics. Replicas follow from the number, so no metadata is needed. */
+/**
+ * A large set of partitions, numbered consecutively across topics. The number determines the replicas, so no metadata
+ * is needed.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byTopic } from '../../../../client/ask-leaders.ts';
@@ -29,7 +32,7 @@ const lastProduceWithNames = 12;
 export const stallTimeoutMs = 300_000;
 const pollMs = 20;
 
-/** Its methods throw CommandError, KafkaError or NoResponse. */
+/** All methods throw CommandError, KafkaError or NoResponse. */
 export class PartitionSet {
   count = 0;
   /** The first `count` partitions have another preferred leader. */

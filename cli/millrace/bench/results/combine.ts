@@ -11,7 +11,10 @@ export interface ResultFile {
   readonly report: BenchReport;
 }
 
-/** Shows all measurements together. If several files have the same one, each file's clusters get their own columns. */
+/**
+ * Lists the measurements of all files. If a measurement appears in several files, each file's clusters get separate
+ * columns.
+ */
 export function concatenated(files: readonly ResultFile[]): BenchReport {
   const keys = files.flatMap(({ report }) => [
     ...new Set(report.measurements.map((each) => `${each.cluster} ${keyOf(each)}`)),
@@ -89,7 +92,7 @@ function mergedMeasurement(all: readonly Measurement[]): Measurement {
   };
 }
 
-/** Other figures, such as the percentiles of a round, cannot be added. */
+/** Sums only the rates, because other figures, such as percentiles, are not additive. */
 function addedRates(all: readonly Figures[]): Figures {
   const rates = Object.keys(all[0]).filter((name) => name.endsWith('/s') && all.every((each) => name in each));
   return Object.fromEntries(rates.map((name) => [name, all.reduce((sum, each) => sum + each[name], 0)]));

@@ -47,7 +47,7 @@ export interface Measurement {
   readonly partitionCount?: number | undefined;
   /** A rate that the search for an SLO tried. It is charted, but not listed. */
   readonly isTrial?: boolean | undefined;
-  /** Whether its rate is the outcome of that search, and so differs from cluster to cluster. */
+  /** Whether the rate was found by the SLO search, and therefore differs between clusters. */
   readonly isSearched?: boolean | undefined;
   /** Published results for this workload. */
   readonly published?: string | undefined;
@@ -56,7 +56,7 @@ export interface Measurement {
 export interface MeasuredCluster {
   readonly name: string;
   readonly clusterId: string;
-  /** It is 0 if it was not recorded. */
+  /** The broker count, or 0 if it was not recorded. */
   readonly brokers: number;
   /** For the benchmark's own nodes: their security, file system and overrides. */
   readonly setup?: string | undefined;

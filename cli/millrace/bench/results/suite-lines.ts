@@ -1,4 +1,4 @@
-/** The lines that the benchmarks of a checkout append to their log, one for each workload, and their reports. */
+/** Parses the result log of a checkout's benchmarks, which has one line per workload, and converts it to a report. */
 
 import * as json from '../../../../engine/base/json-shapes.ts';
 import { machineText } from '../cluster/process-stats.ts';

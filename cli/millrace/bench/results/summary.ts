@@ -27,7 +27,10 @@ export function valuesOf({ rounds }: Measurement, figure: string): number[] {
   return rounds.flatMap(({ figures }) => (Object.hasOwn(figures, figure) ? [figures[figure]] : []));
 }
 
-/** Medians of the rounds. Percentiles are those of all records, because a median would hide a stall in one round. */
+/**
+ * The medians across rounds. Latency percentiles cover all records instead, because a median would hide a stall in one
+ * round.
+ */
 export function summaryOf(measurement: Measurement): Figures {
   const names = new Set(measurement.rounds.flatMap(({ figures }) => Object.keys(figures)));
   const medians = [...names].map((name) => [name, spread(valuesOf(measurement, name)).median]);

@@ -41,7 +41,7 @@ function tableOf(title: string, columns: Measurement[], namesClusters: boolean, 
     const found = verdicts.find((each) => each.figure === figure);
     return found === undefined ? ['', ''] : [`${show(found.ratio)}×`, verdictTexts[found.verdict]];
   };
-  // Further columns have no verdict, and show their multiple of the first instead.
+  // Columns after the second have no verdict, and show their ratio to the first instead.
   const multipleOf = (figure: string, index: number): string => {
     const multiple = summaries[index][figure] / summaries[0][figure];
     return isPair && index > 1 && Number.isFinite(multiple) ? ` (${show(multiple)}×)` : '';

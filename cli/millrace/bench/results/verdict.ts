@@ -28,11 +28,11 @@ export const verdictTexts = {
 export interface Judgement {
   readonly before: Spread;
   readonly after: Spread;
-  /** Of the medians: 0.1 is ten percent more. */
+  /** The relative change of the median: 0.1 is a 10% increase. */
   readonly change: number;
   readonly chance: number;
   readonly verdict: Verdict;
-  /** Whether it is worse, or a large change for the worse is not excluded. */
+  /** Whether the verdict is `worse`, or a large regression cannot be ruled out. */
   readonly mayBeWorse: boolean;
 }
 
@@ -61,9 +61,10 @@ export function judge(
   const ratio = Math.max(large.ratio, 1 + threshold);
   const [mayBeHigher, mayBeLower] = [above(ratio) > large.alpha, 1 - above(1 / ratio) > large.alpha];
   const mayBeWorse = isLowerBetter ? mayBeHigher : mayBeLower;
-  // Rounds that are too few for a verdict can still exclude a large regression.
+  // Even with too few rounds for a verdict, a large regression may be ruled out.
   if (minPValue(a.length, b.length) > alpha) return { ...facts, verdict: 'unclear', mayBeWorse };
-  // With five rounds, one that overlaps defeats the rank test, and one outlier defeats the t-test, so either may decide.
+  // With five rounds, a single overlap defeats the rank test and a single outlier defeats the t-test, so accept either
+  // test.
   const chance = Math.min(facts.chance, 2 * (change > 0 ? 1 - above(1) : above(1)));
   if (chance <= alpha && change !== 0 && Math.abs(change) >= threshold) {
     const isWorse = change > 0 === isLowerBetter;
@@ -105,7 +106,7 @@ export function judgeFigure(
   const isContradicted = { same: isLarge, better: advantage <= 1, worse: advantage >= 1, unclear: false }[
     judged.verdict
   ];
-  // The rounds of a search all have the rate that it found, so they do not show how much a second search would differ.
+  // All rounds of a search run at the rate that it found, so they do not show the variance between searches.
   const isImprecise = own.isSearched === true && !isLarge;
   const verdict = isContradicted || isImprecise ? 'unclear' : judged.verdict;
   const isSuspect = (judged.mayBeWorse || (isLarge && advantage < 1)) && !extremeFigures.test(figure);

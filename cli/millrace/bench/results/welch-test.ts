@@ -1,6 +1,6 @@
 /** Welch's t-test on the logarithms of two samples, which turns their ratio into a difference. */
 
-/** Values are raised to this share of the largest one, because zero has no logarithm. */
+/** The lower bound for values, as a fraction of the largest one, because zero has no logarithm. */
 const minShare = 1e-6;
 
 /**

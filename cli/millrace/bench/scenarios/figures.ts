@@ -10,9 +10,9 @@ import { latencyFigures } from '../results/summary.ts';
 import type { LoadOutcome, TimedPhase } from './round.ts';
 
 /**
- * `produce`, `consume` and `throughput` all consume after producing, and report one of the two or both. In `end-to-end`
- * the consumers run at the same time as the producers, and with a fixed rate it reports latencies. In `backlog` they do
- * too, but start behind.
+ * - `produce`, `consume` and `throughput` consume after producing, and report the first phase, the second or both.
+ * - `end-to-end` runs producers and consumers concurrently, and reports latencies if the rate is fixed.
+ * - `backlog` also runs them concurrently, but the consumers start with a lag.
  */
 export type ScenarioKind = 'produce' | 'consume' | 'throughput' | 'end-to-end' | 'backlog';
 
@@ -97,7 +97,7 @@ function brokerCpuOf({ brokerCpuSeconds, records, startedAtMs, endedAtMs }: Time
 /** Whether the cluster kept up with a fixed rate. A round that ends in a short stall has still kept up. */
 export function isSustained(outcomes: readonly LoadOutcome[]): boolean {
   const shares = outcomes.map(({ plannedSeconds, produce }) => plannedSeconds / produce.seconds);
-  // The disk limit also stops the records that were only lingering.
+  // When the disk limit ends a round, lingering records stay unsent, so tolerate a few.
   const isSent = ({ unsent, isShortened, produce }: LoadOutcome): boolean =>
     unsent <= (isShortened ? (1 - sustainedShare) * produce.records : 0);
   return outcomes.every(isSent) && spread(shares).median >= sustainedShare;

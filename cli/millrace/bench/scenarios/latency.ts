@@ -13,7 +13,7 @@ const loadShares = [0.5, 0.9];
 /** The search ends when it knows the rate to within this factor. */
 const searchPrecision = 1.07;
 const maxTrials = 12;
-/** Below this share of the highest rate, the load is not what violates the SLO. */
+/** If the SLO is missed at this fraction of the highest rate, load is not the cause. */
 const minShare = 1 / 1000;
 /** A rate that passed one round may fail the full set, and is then lowered up to this many times. */
 const confirmation = { attempts: 4, factor: 0.8 };
@@ -28,7 +28,7 @@ export async function measureLatency(runner: Runner, workload: Workload, slo: Sl
     await runner.add({ name: `Latency at ${show(workload.rate)} records/s`, kind: 'end-to-end', workload });
     return;
   }
-  // Consumers take their share of the cluster, so latencies are relative to this rate and not to the produce rate.
+  // Consumers also use cluster capacity, so the load levels are fractions of this rate instead of the produce rate.
   const saturated = await runner.add({ name: 'Highest end-to-end rate', kind: 'end-to-end', workload });
   const maxRates = saturated.map((measurement) => summaryOf(measurement)['records/s']);
   if (maxRates.includes(0)) throw new CommandError('no record reached a consumer');

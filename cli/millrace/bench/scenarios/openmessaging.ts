@@ -45,7 +45,7 @@ export interface WorkloadFile {
   readonly workload: Partial<Workload>;
   readonly seconds: number;
   readonly warmUpSeconds: number;
-  /** If it is not 0, this much is produced before the consumers start. */
+  /** The number of bytes produced before the consumers start. */
   readonly backlogBytes: number;
 }
 
@@ -94,7 +94,7 @@ function payloadOf(fields: Fields, path: string): Payload {
   const { payloadFile, messageSize } = fields;
   if (fields.useRandomizedPayloads === true) return { randomShare: fields.randomBytesRatio ?? 0 };
   if (payloadFile === undefined) return { randomShare: null };
-  // The benchmark resolves it against its own directory, which is the parent of workloads/.
+  // OpenMessaging resolves the payload path against its root directory, the parent of workloads/.
   const found = ['.', dirname(path), `${dirname(path)}/..`].map((each) => resolve(each, payloadFile)).find(existsSync);
   if (found === undefined) {
     throw new CommandError(`${path}: its payloadFile ${payloadFile} does not exist. Use --payload to replace it.`);

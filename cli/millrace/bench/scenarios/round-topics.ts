@@ -8,7 +8,7 @@ import type { RoundContext, RoundPlan } from './round.ts';
 const maxTopicsPerRequest = 4;
 /** Apache Kafka's controller writes at most 10,000 records for one request. */
 const maxPartitionsPerRequest = 4000;
-/** Records that a killed run leaves behind expire. */
+/** A retention limit ensures that records left by a killed run eventually expire. */
 const minRetentionMs = 3_600_000;
 
 export class RoundTopics {

@@ -1,4 +1,4 @@
-/** One round: it creates topics, produces, reads every record back and deletes the topics. */
+/** Runs one round: creates topics, produces, reads every record back and deletes the topics. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchTarget } from '../cluster/target.ts';

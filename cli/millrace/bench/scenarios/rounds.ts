@@ -7,7 +7,7 @@ import type { Measurement } from '../results/report.ts';
 const roundsThatAgree = 3;
 /** The largest ratio between the highest and lowest of the rounds that counts as steady. */
 const maxDisagreement = 1.1;
-/** A side that is not steady after its minimum warm-up gets twice as long again, but at most this much. */
+/** A side that is not steady after its minimum warm-up gets extra time: twice the minimum, capped at this limit. */
 const maxExtraSeconds = 60;
 
 /** What is measured: a cluster, or a program to compare it with. */
@@ -81,7 +81,7 @@ export async function measureAll<Outcome>(sides: readonly RoundSeries<Outcome>[]
   }
 }
 
-/** Each of two sides goes first in every other round. */
+/** Alternates which side goes first. */
 export function inTurn<T>(all: readonly T[], round: number): readonly T[] {
   return round % 2 === 0 ? all : all.toReversed();
 }

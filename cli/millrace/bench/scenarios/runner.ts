@@ -12,7 +12,7 @@ import { type LoadOutcome, type RoundContext, type RoundPlan, runRound } from '.
 import { RoundTopics } from './round-topics.ts';
 import { measureAll, RoundSeries, warmUpAll, warmUpWarnings } from './rounds.ts';
 
-/** The minimum warm-up for a workload that differs from the last one only in its rate, as a share of the first. */
+/** The fraction of the minimum warm-up that applies if only the rate has changed since the previous workload. */
 const laterWarmUpShare = 0.2;
 
 export interface Timing {

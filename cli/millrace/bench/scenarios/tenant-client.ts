@@ -1,4 +1,7 @@
-/** A neighbouring tenant's topic and connections. It runs on the main thread, apart from the load that is timed. */
+/**
+ * A neighbouring tenant's topics and connections. The tenant runs on the main thread, separately from the measured
+ * load.
+ */
 
 import { KnownCluster } from '../../../../client/cluster.ts';
 import { throwIfError } from '../../../../client/errors.ts';
@@ -26,7 +29,7 @@ export interface TenantRound {
   readonly amount: number;
 }
 
-/** Its methods throw CommandError, KafkaError or NoResponse. */
+/** All methods throw CommandError, KafkaError or NoResponse. */
 export class TenantClient implements AsyncDisposable {
   readonly target: BenchTarget;
   readonly settings: ConnectSettings;

@@ -25,7 +25,7 @@ export interface Tenant {
   readonly rate: number;
   /** The maximum number of concurrent operations. */
   readonly concurrency: number;
-  /** Its rounds are this many times as long as the others. */
+  /** Multiplies the round duration for this tenant. */
   readonly roundFactor?: number;
   /** Runs before each round. */
   prepare(client: TenantClient, round: TenantRound): Promise<TenantLoad>;

@@ -115,7 +115,7 @@ function settingEdit(
 function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefined, all: readonly Setting[]): Edit {
   const stays = (key: string): boolean => {
     if (owner === 'topic') return mustKeepRecords(name) && retentionKeys.includes(key);
-    // The controller sets this one by itself, and refuses to remove it.
+    // The controller sets this config automatically, and does not allow it to be deleted.
     return owner === 'broker' && name === defaultName && key === 'min.insync.replicas';
   };
   const others = declarable(ownAmong(owner, name, all)).filter((each) => !wanted?.has(each.name) && !stays(each.name));

@@ -10,7 +10,7 @@ import { CommandError } from '../../../kit/command-error.ts';
 import { type Difference, inRequests, type Planning, type Step } from '../steps.ts';
 import type { SettingsByName } from './configs.ts';
 
-/** A partition being reassigned counts with its target replicas. */
+/** For partitions being reassigned, substitutes the target replicas. */
 export async function withTargetReplicas(client: Client, topics: readonly KnownTopic[]): Promise<KnownTopic[]> {
   const moves = await listReassignments(client);
   return topics.map((topic) => ({

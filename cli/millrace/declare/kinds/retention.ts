@@ -1,4 +1,4 @@
-/** Which changes of a topic's configs make it delete records that it would have kept. */
+/** Detects topic config changes that would delete records. */
 
 /** @param after null if the config is removed, so that the brokers' default applies. */
 export function deletesRecords(key: string, before: string, after: string | null): boolean {

@@ -25,7 +25,7 @@ export interface DryRun {
   readonly topics: readonly KnownTopic[];
 }
 
-/** May throw KafkaError, NoResponse and CommandError; what it has not yielded by then is unknown. */
+/** If a check throws KafkaError, NoResponse or CommandError, its remaining findings are reported as unknown. */
 export type MirrorCheck = (dryRun: DryRun) => AsyncIterable<CheckFinding>;
 
 export function finding(level: Level, text: string, names: readonly string[] = []): CheckFinding {

@@ -1,4 +1,4 @@
-/** Whether the records can be read, how much space they need, and how long they take. */
+/** Checks that the source's records are readable, and estimates the disk space and time needed to mirror them. */
 import { partitionName } from '../../../../client/ask-leaders.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';

@@ -85,7 +85,7 @@ function promotedRemark(newer: string | Error | undefined): Remark {
   return ['blocker', `${text}, but the source has newer records. With --reverse, it is continued`];
 }
 
-/** Has no entry for a topic that does not exist. */
+/** Omits topics that do not exist. */
 async function describe(client: Client, names: readonly string[]): Promise<Map<string, TopicWithConfigs | KafkaError>> {
   const listed = [...(await listTopics(client, names)).topics.values()];
   const existing = listed.filter((topic) => topic.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);

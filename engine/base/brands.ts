@@ -21,7 +21,7 @@ export type TimestampMs = Brand<number, 'TimestampMs'>;
 export type PartitionRow = Brand<number, 'PartitionRow'>;
 /** A row of the shared topic table. */
 export type TopicRow = Brand<number, 'TopicRow'>;
-/** Index of a shard (0 … N-1); the coordinator is `coordinatorThread`. */
+/** The index of a thread. Shards are 0 … N-1, and the coordinator comes after them. */
 export type ThreadIndex = Brand<number, 'ThreadIndex'>;
 
 export const zeroUuid: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';

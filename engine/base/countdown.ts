@@ -6,8 +6,8 @@ export interface Countdown {
 }
 
 /**
- * Joins callbacks: `done` runs when the result has been called `count` times, or at once for a count of 0. It allocates
- * closures, so the produce and fetch paths keep counters of their own.
+ * Waits for several callbacks: `done` runs when the returned function has been called `count` times, or at once for a
+ * count of 0. It allocates closures, so the produce and fetch paths keep counters of their own.
  */
 export function countdown(count: number, done: () => void): Countdown {
   let remaining = count;

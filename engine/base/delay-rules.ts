@@ -8,7 +8,7 @@ export interface DelayRules {
   readonly retries: RetryRules | null;
 }
 
-/** At least one of the two is not empty. */
+/** At least one of the two fields is non-empty. */
 export interface RetryRules {
   /** millrace.retry.pauses.ms */
   readonly pausesMs: readonly number[];

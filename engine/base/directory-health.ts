@@ -10,9 +10,11 @@ export function isUnwritable(condition: number): boolean {
   return condition === directoryCondition.full || condition === directoryCondition.hung;
 }
 
-/** `taken` only grows, and wraps around. The directory reaches its reserve when `taken` reaches `limit`. */
+/**
+ * `takenPages` only grows, and wraps around. The directory reaches its reserve when `takenPages` reaches `limitPages`.
+ */
 const word = { condition: 0, isFull: 1, takenPages: 2, limitPages: 3, reservePages: 4, areWritesHung: 5 } as const;
-/** The header and the cells of each thread have a cache line each. */
+/** The header has its own cache line, and so do each thread's cells. */
 const strideWords = 16;
 const pageBytes = 4096;
 const maxPages = 2 ** 30;
@@ -70,15 +72,15 @@ export class DirectoryHealth {
     return reserveBytes === 0 || bytes <= this.roomPages * pageBytes + reserveBytes * reserveShare;
   }
 
-  /** A file of `sizeBytes` is about to grow by `bytes`. */
+  /** Deducts the space for a file of `sizeBytes` that is about to grow by `bytes`. */
   take(sizeBytes: number, bytes: number): void {
     const pages = Math.ceil((sizeBytes + bytes) / pageBytes) - Math.ceil(sizeBytes / pageBytes);
     if (pages > 0) Atomics.add(this.words, word.takenPages, pages);
   }
 
   /**
-   * For work that is retried, such as compaction. It stops short of the reserve unless the directory is full already:
-   * otherwise every attempt that does not fit would reject producers and move leaderships.
+   * Like `take`, for work that is retried, such as compaction. It stops short of the reserve unless the directory is
+   * already full. Otherwise, every oversized attempt would cause rejected produces and leader changes.
    */
   tryTake(sizeBytes: number, bytes: number): boolean {
     if (!this.fits(bytes, this.isFull ? 1 / 2 : -1 / 16)) return false;

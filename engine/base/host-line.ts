@@ -8,7 +8,7 @@ export const probeIntervalMs = 1000;
 export interface ProbeConnection {
   /** How long ago the host last acknowledged something, in whole milliseconds. */
   quietMs(): number;
-  /** Sends one more probe now, if the line has been quiet for `probeIntervalMs`. */
+  /** Sends an extra probe now, if the connection has been silent for `probeIntervalMs`. */
   probe(): void;
   /** No events are emitted after this call. */
   close(): void;

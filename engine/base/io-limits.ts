@@ -33,7 +33,7 @@ export const diskLimits = {
   pinnedDescriptors: 1 / 4,
   /** How much old but cached data a thread reads before it yields. This takes a few milliseconds. */
   readInOneGoBytes: 8 * mib,
-  /** When reads ask the kernel whether their bytes are cached: see RealFile. */
+  /** Thresholds for asking the kernel whether a read's bytes are cached: see RealFile. */
   cache: { freshMs: 1000, coldMs: 30_000, readAheadBytes: 32 * mib },
   /** A shard waits no longer than this for its writer thread: one or two time slices of a busy CPU. */
   writerWaitMs: 5,
@@ -41,7 +41,7 @@ export const diskLimits = {
   bulkWriteBytes: 8192,
   /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */
   recentWrites: { ringBytes: mib / 2, maxWriteBytes: 8192, keptMs: 250 },
-  /** When a directory is used synchronously: see SpeedPolicy. */
+  /** Thresholds for using a directory synchronously: see SpeedPolicy. */
   speed: {
     slowMs: 10,
     /** 250 MB/s: how fast a busy machine copies into the page cache. */
@@ -56,7 +56,7 @@ export const diskLimits = {
   },
 } as const;
 
-/** Limits of a transport (engine/io/listener). */
+/** Limits of a transport (engine/io/net). */
 export const transportLimits = {
   /** Writes up to this size are copied into one buffer; longer ones are passed on in place. */
   gatherBytes: 4096,
@@ -87,8 +87,8 @@ export const handshakeLimits = {
   /** After this time, a handshake may be evicted for a new connection. That bounds the wait behind stalled clients. */
   staleMs: 2000,
   /**
-   * How many steps of handshakes run in libuv's pool at a time, or, with Node's streams, begin in one turn. Each takes
-   * about a millisecond.
+   * How many handshake steps run concurrently in libuv's pool. With Node's streams, this limits how many begin in one
+   * turn. Each takes about a millisecond.
    */
   stepsAtOnce: 4,
 } as const;

@@ -160,8 +160,8 @@ export const limits = {
   /** The heap that all unread responses of a thread may use; beyond this, most requests wait (backpressure). */
   unreadResponseBytes: 256 * mib,
   /**
-   * A connection temporarily moves to another shard once it has fetched this many bytes, with this fraction from that
-   * shard.
+   * A connection temporarily moves to another shard once it has fetched this many bytes, if that shard supplied this
+   * fraction of them.
    */
   homeAfterBytes: 16 * mib,
   homeShare: 3 / 4,
@@ -189,7 +189,7 @@ export const limits = {
   waitingConnections: 1024,
   /** How many inbound descriptors of one peer a turn handles. */
   descriptorsPerTurn: 1024,
-  /** Batches that one descriptor lists, 36 bytes each: the list, and the error messages, must fit a chunk. */
+  /** Batches per descriptor, at 36 bytes each. The list and its error messages must fit in a chunk. */
   batchesPerDescriptor: 16 * kib,
   /**
    * The fraction of a peer's credits that either produces or fetches may use, so that a disk that stalls one kind does
@@ -232,9 +232,15 @@ export const limits = {
    * InitProducerId requests per shard that may wait for a producer ID block. Further requests get a retriable error.
    */
   waitingForProducerIds: 4096,
-  /** Topics and partitions in one part of a response: under a millisecond. Longer responses take several turns. */
+  /**
+   * Topics and partitions per part of a response. A part takes under a millisecond, and longer responses take several
+   * turns.
+   */
   describedAtOnce: 1024,
-  /** The partitions whose Metadata a shard caches, at about 150 bytes each. Smaller topics would gain nothing. */
+  /**
+   * How many partitions a shard caches Metadata for, at about 150 bytes each. Topics below `minPerTopic` would gain
+   * nothing.
+   */
   cachedDescriptions: { max: 16_384, minPerTopic: 4 },
   /** How many windows a rate may have. */
   rateWindows: 1024,
@@ -328,7 +334,7 @@ export function assertLimits(ring: RingLimits, arena: ArenaLimits): void {
 
 /** Limits for logs. They bound reads and memory regardless of the sizes that a file declares. */
 export const logLimits = {
-  /** An index file. segment.index.bytes may be any int32, but ten times its default is enough. */
+  /** The maximum size of an index file. segment.index.bytes may be any int32, but ten times its default is enough. */
   indexFileBytes: 100 * mib,
   /** The size of the chunks in which recovery reads segments. */
   recoveryChunkBytes: 256 * kib,
@@ -351,7 +357,7 @@ export const logLimits = {
   producersPerSlice: 2048,
   /** A larger producer snapshot is not read; the log is replayed instead. */
   snapshotFileBytes: 64 * mib,
-  /** leader-epoch-checkpoint: one line for each change of the leader. */
+  /** The maximum size of leader-epoch-checkpoint, which has one line per leader change. */
   epochFileBytes: 16 * mib,
   /** How many segments of one log are flushed, or renamed for their removal, in parallel. */
   segmentsAtOnce: 8,
@@ -365,7 +371,7 @@ export const logLimits = {
   recentBytes: 64 * mib,
   /** The minimum size for sendfile. Below it, sendfile costs more than it saves. */
   sentFromFileBytes: 32 * kib,
-  /** A checkpoint file of a directory: some 100 bytes for each partition. */
+  /** The maximum size of a directory's checkpoint file, which takes about 100 bytes per partition. */
   checkpointFileBytes: 512 * mib,
 } as const;
 

@@ -13,9 +13,9 @@ export interface LogConfig {
   readonly segmentIndexBytes: number;
   /** index.interval.bytes */
   readonly indexIntervalBytes: number;
-  /** retention.ms; -1 keeps for ever. */
+  /** retention.ms; -1 means unlimited. */
   readonly retentionMs: number;
-  /** retention.bytes; -1 is without limit. */
+  /** retention.bytes; -1 means unlimited. */
   readonly retentionBytes: number;
   /** file.delete.delay.ms */
   readonly fileDeleteDelayMs: number;
@@ -33,9 +33,12 @@ export interface LogConfig {
   readonly isCopyDisabled: boolean;
   /** local.retention.ms, with -2 already resolved. -1 means unlimited. */
   readonly localRetentionMs: number;
-  /** local.retention.bytes, or what its -2 resolves to; -1 is without limit. */
+  /** local.retention.bytes, with -2 already resolved. -1 means unlimited. */
   readonly localRetentionBytes: number;
-  /** remote.copy.lag.ms, or what its -1 resolves to; -1: age does not make a segment due. */
+  /**
+   * remote.copy.lag.ms, with a configured -1 already resolved. Here, -1 means that a segment's age never triggers its
+   * upload.
+   */
   readonly copyLagMs: number;
   /** remote.copy.lag.bytes, likewise. */
   readonly copyLagBytes: number;

@@ -4,7 +4,7 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 export const metadataLogLimits = {
-  /** One atomic append, which is one batch; Kafka's own limit. */
+  /** The maximum size of an atomic append, which is one batch. This is Kafka's own limit. */
   batchBytes: 8 * mib,
   /** Bytes written and not yet committed; beyond this, appends are refused. */
   uncommittedBytes: 64 * mib,
@@ -16,11 +16,11 @@ export const metadataLogLimits = {
    */
   replayBytes: 256 * kib,
   recordsPerCommit: 2000,
-  /** A batch of a snapshot that this node writes. */
+  /** The batch size in snapshots that this node writes. */
   snapshotBatchBytes: 256 * kib,
   /** How long writing a snapshot may block the coordinator at a time. */
   snapshotSliceMs: 5,
-  /** quorum-state, meta.properties, bootstrap.checkpoint. */
+  /** The maximum size of quorum-state, meta.properties and bootstrap.checkpoint. */
   smallFileBytes: mib,
   /** A voter that has not fetched for this long is considered down. Healthy voters fetch twice a second. */
   silentVoterMs: 10_000,

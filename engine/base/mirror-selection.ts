@@ -78,7 +78,7 @@ function unlessInvalid(test: () => boolean): boolean {
   }
 }
 
-/** Whether the operator has chosen a retention here, so that logs may start later than the source's. */
+/** Whether the operator has set the retention on this cluster, in which case logs may start later than the source's. */
 export function hasOwnRetention(definition: ConfigExclusions): boolean {
   return ['retention.ms', 'retention.bytes'].some((key) => !copiesConfig(definition, key));
 }

@@ -16,6 +16,6 @@ export interface MirrorStore {
   readonly error: string | null;
   /** Reads what other brokers, or this one before its restart, have written. Throws KafkaError or NoResponse. */
   refresh(): Promise<void>;
-  /** A value that does not have the shape counts as unknown. */
+  /** A stored value that does not match `shape` is treated as unknown. */
   table<T extends object>(name: MirrorTableName, shape: Shape<T>): MirrorTable<T>;
 }

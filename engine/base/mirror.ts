@@ -31,7 +31,7 @@ export const clientPrefix = 'millrace.mirror.client.';
 /** A mirrored partition's first leader epoch is this far above the source's. */
 export const mirrorEpochLead = 2 * restoreEpochStep;
 
-/** Mirrored batches have lower epochs than this one, which the abort markers of a failover get. */
+/** The leader epoch for a failover's abort markers. Mirrored batches have lower epochs. */
 export function markerEpochOf(leaderEpoch: number): number {
   return leaderEpoch - restoreEpochStep;
 }

@@ -114,7 +114,7 @@ export async function* listAll(store: ObjectStore, prefix: string, signal?: Stop
   } while (after !== null);
 }
 
-/** A body as one array; `damaged` if it is longer than `maxBytes`. `what` names it in that error. */
+/** Reads a body into one array. Throws a `damaged` error that names `what` if the body exceeds `maxBytes`. */
 export async function readAll(body: Body, maxBytes: number, what: string): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   let sizeBytes = 0;

@@ -87,7 +87,7 @@ export const maintenanceLimits = {
 export const sleepLimits = {
   /** A fetcher whose partitions all sleep sends a request this often, well within `connections.max.idle.ms`. */
   keepAliveMs: 10_000,
-  /** Replicas of a shard that are compared with their leaders at a time, although no client needs them. */
+  /** How many replicas that no client needs a shard may compare with their leaders at a time. */
   openedAtOnce: 1024,
   /**
    * How many of those replicas may await their leader's first response, and for how long. The leader opens its logs to

@@ -12,7 +12,7 @@ export const payloadLimits = {
   keptTextBytes: 4 * mib,
   /** The combined size of a schema and its references. */
   textBytes: 4 * mib,
-  /** A JSON value, which may take 30 times as much memory. */
+  /** The maximum size of a JSON value, which may take 30 times as much memory when parsed. */
   jsonBytes: 8 * mib,
   /** Schemas that the keys or the values of one batch may name. */
   schemasPerBatch: 100,

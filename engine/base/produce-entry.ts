@@ -11,11 +11,14 @@ export const produceEntry = {
   /** The batch's position in the requesting thread's arena. */
   from: 2,
   length: 3,
-  /** The result. `baseOffset`, `logAppendTimeMs` and `logStartOffset` take two words. */
+  /** The result. `baseOffset` and `logAppendTimeMs` take two words each. */
   errorCode: 4,
   baseOffset: 5,
   logAppendTimeMs: 7,
-  /** In a request, the result's words hold these fields of a transactional batch's `Append`. The time takes two. */
+  /**
+   * In a request, the result's words hold these fields of a transactional batch's `Append`. `verifiedAtMs` takes two
+   * words.
+   */
   transactionVersion: 4,
   verifiedAtMs: 5,
   verificationError: 7,

@@ -27,7 +27,7 @@ export class SchemaIds {
     return new SharedArrayBuffer((word.slots + slotCount * slotWords) * Int32Array.BYTES_PER_ELEMENT);
   }
 
-  /** Notes that some topic needs the ids. */
+  /** Signals that at least one topic needs the schema IDs. */
   want(): void {
     if (Atomics.exchange(this.words, word.wanted, 1) === 0) Atomics.notify(this.words, word.wanted);
   }
@@ -61,8 +61,8 @@ export class SchemaIds {
   }
 
   /**
-   * Sets two random numbers that are unique among this process's nodes. They persist when the writing thread is
-   * replaced.
+   * Sets the channel address from two random numbers, which are unique among this process's nodes. It persists when the
+   * writing thread is replaced.
    */
   setAddress([first, second]: readonly [number, number]): void {
     if (this.words[word.address] !== 0) return;

@@ -9,7 +9,7 @@ export interface SlicesOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Runs an action after the events that are waiting now. */
   readonly defer: (run: () => void) => void;
-  /** The maximum number of steps of the next slice. For tests, in which time stands still during an event. */
+  /** Limits the steps of the next slice. For tests, whose clock does not advance during an event. */
   readonly maxSteps?: (() => number) | undefined;
 }
 

@@ -39,7 +39,7 @@ export class Admissions {
     return latestMs;
   }
 
-  /** The coordinator is being asked about a request of this producer. */
+  /** Records that a coordinator request for this producer is in flight. */
   asked(participant: TransactionParticipant): void {
     const producer = keyOf(participant);
     this.asking.set(producer, (this.asking.get(producer) ?? 0) + 1);

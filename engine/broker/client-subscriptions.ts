@@ -33,7 +33,7 @@ export function wantedOf(
   };
 }
 
-/** A text for which the pattern takes too long does not match. */
+/** A match that exceeds the step limit counts as a mismatch. */
 function matches(pattern: JavaPattern, text: string | null): boolean {
   try {
     return text !== null && pattern.matches(text);

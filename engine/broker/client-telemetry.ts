@@ -32,8 +32,8 @@ export interface ClientTelemetryOptions {
 }
 
 const never = Number.NEGATIVE_INFINITY;
-/** In order of preference. */
 const { none, zstd, lz4, gzip, snappy } = compressionCodec;
+/** In order of preference. */
 const acceptedCompressionTypes = [zstd, lz4, gzip, snappy];
 /** The minimum size charged for a push. */
 const minCostBytes = 1024;
@@ -44,7 +44,7 @@ const minCostBytes = 1024;
  */
 export class ClientTelemetry {
   private readonly options: ClientTelemetryOptions;
-  /** The time until which the pushes so far have used up `bytesPerSecond`. */
+  /** The time at which `bytesPerSecond` will have covered all pushes so far. */
   private paidUntilMs = never;
 
   constructor(options: ClientTelemetryOptions) {

@@ -118,7 +118,7 @@ export class Dispatcher {
   }
 }
 
-/** Requests of replicas are exempt. */
+/** Starts a request and charges its time to the request quota. Requests from replicas are exempt. */
 function startTimed(row: ApiHandler, request: Request, resume: () => void, quotas: Quotas): boolean {
   const startMs = quotas.nowMs();
   const isStarted = row.start(request, resume);

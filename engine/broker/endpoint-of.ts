@@ -1,6 +1,6 @@
 import type { BrokerView, EndpointView } from '../metadata/delta.ts';
 
-/** The address of a broker for clients of `listener`: that of the broker's listener of the same name. */
+/** A broker's address for clients of `listener`, taken from its listener of the same name. */
 export function endpointOf(broker: BrokerView, listener: string): EndpointView | undefined {
   return broker.endpoints.find((endpoint) => endpoint.listener === listener);
 }

@@ -184,7 +184,7 @@ export class FetchSession {
     return this.readyList;
   }
 
-  /** A response has the results of all ready partitions, so the idle ones leave the ready list. */
+  /** Called when a response includes the results of all ready partitions. Idle partitions leave the ready list. */
   markSent(): void {
     const stillReady: FetchPartition[] = [];
     for (const partition of this.readyList) {

@@ -28,12 +28,12 @@ export interface FetchSessionLimits {
  * sessions.
  */
 const connectionShare = 0.25;
-/** The eviction order is exact to this share of `evictionMs`, which saves most requests from changing it. */
+/** The eviction order is only accurate to this fraction of `evictionMs`, so most requests need not update it. */
 const orderPrecision = 0.01;
 
 /**
- * The fetch sessions of one shard. IDs are unique across shards, because an ID modulo `shards` is `shard`. Full requests
- * use a session without an ID that belongs to their connection, and `register` gives it one if the client asks for that.
+ * The fetch sessions of one shard. IDs are unique across shards, because an ID modulo `shards` is `shard`. A full
+ * request uses its connection's own session, which has no ID until the client asks for one (see `register`).
  */
 export class FetchSessionCache {
   private readonly limits: FetchSessionLimits;

@@ -11,7 +11,7 @@ export function servesShareGroups(services: Pick<BrokerServices, 'cluster'>): bo
   return services.cluster().features.some(({ name, level }) => name === 'share.version' && level > 0);
 }
 
-/** The id is part of the key of every share partition, so a small request costs its length for each partition. */
+/** Every share partition's key includes the group ID, so even a small request copies the ID once per partition. */
 const longestShareGroupId = 500;
 
 export function shareGroupIdFault(groupId: string): string | null {

@@ -65,7 +65,7 @@ export class LongResponses {
   }
 }
 
-/** Runs one step. */
+/** Runs one step, and returns whether the work has ended. */
 function isDone<T>(
   { exchange }: Request,
   steps: ResponseSteps<T>,

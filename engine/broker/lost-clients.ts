@@ -57,12 +57,12 @@ export class LostClients {
     Atomics.store(this.known, placeOf(identity.host, clientId), 1);
   }
 
-  /** A client asks for these topics; a row is negative if there is no such topic. */
+  /** Records a Metadata request for these topics. A negative row means an unknown topic. */
   askedForTopics(rows: Iterable<TopicRow>, context: Request, services: LostClientServices): void {
     if (context.peer.hasArrived === false && leadsAll(rows, services)) this.directedHere(context, services);
   }
 
-  /** The response to a discovery request names only this broker. */
+  /** Records that a discovery response named only this broker. */
   directedHere(context: Request, services: LostClientServices): void {
     const { peer, clientId, identity } = context;
     const { host, listenerName } = identity;
@@ -90,7 +90,7 @@ function placeOf(host: string, clientId: string | null): number {
   return textHash(`${host}\n${clientId ?? ''}`) % limits.clients;
 }
 
-/** Whether a client of these topics has to connect to this broker. */
+/** Whether this broker leads every partition of these topics, so that their clients must connect to it. */
 function leadsAll(rows: Iterable<TopicRow>, { nodeId, topics, partitions }: LostClientServices): boolean {
   let seen = 0;
   for (const row of rows) {

@@ -98,7 +98,7 @@ export abstract class ProduceCall {
   }
 }
 
-/** Appends batches, whichever thread owns the partition. */
+/** Appends batches on whichever thread owns each partition. */
 export interface ProducePort {
   /**
    * False: nothing was started, for lack of a credit or memory (backpressure); `resume` is called when it is time to
@@ -120,7 +120,7 @@ export interface FetchCall {
   done(): void;
 }
 
-/** Reads records, whichever thread owns the partitions. */
+/** Reads records on whichever threads own the partitions. */
 export interface FetchPort {
   /**
    * False: nothing was started, for lack of a credit or memory (backpressure); `resume` is called when it is time to

@@ -33,7 +33,7 @@ export interface ExchangePort {
   readonly isGone: boolean;
   respond(parts: readonly Sendable[], releases?: Releases): void;
   abort(reason: string): void;
-  /** Exempts the connection from the time limit of bulk clients. */
+  /** Exempts the connection from the per-turn time limit for bulk connections. */
   prioritize?(): void;
   /** Absent where another part of the node throttles the client. */
   throttle?(forMs: number): void;
@@ -156,7 +156,7 @@ export class Request {
     if (this.replyHeaderBytes === 9) into[8] = 0;
   }
 
-  /** Responds with a body given as segments, some of which may have a release (`ExchangePort.respond`). */
+  /** Responds with a body given as segments, some of which may have a release callback (`ExchangePort.respond`). */
   respondToBody(segments: readonly Sendable[], releases?: Releases): void {
     const header = new Uint8Array(this.replyHeaderBytes);
     let bodyBytes = 0;

@@ -25,7 +25,7 @@ export class Reachability {
    * lists.
    */
   private readonly lists = new Map<number, readonly NodeId[]>();
-  /** By the refs of a partition's replicas and directories. */
+  /** Offline replicas, keyed by the refs of a partition's replica and directory lists. */
   private readonly offline = new Map<number, Map<number, readonly NodeId[]>>();
 
   constructor(cluster: ClusterView, listener: string, unreachableCode: number = errorCode.LISTENER_NOT_FOUND) {

@@ -30,6 +30,6 @@ export interface MarkerItem extends PartitionItem {
   readonly producerEpoch: number;
   readonly isCommit: boolean;
   readonly coordinatorEpoch: number;
-  /** From 2 on the marker must have a higher epoch than the transaction (KIP-890). */
+  /** From transaction version 2, the marker must have a higher epoch than the transaction (KIP-890). */
   readonly transactionVersion: number;
 }

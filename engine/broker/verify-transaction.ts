@@ -16,8 +16,8 @@ export interface TransactionParticipant {
   readonly producerId: bigint;
   readonly epoch: number;
   /**
-   * True: the partitions become part of the transaction (KIP-890, clients of version 2). False: the client has added
-   * them before, and that is checked.
+   * True if the partitions are added to the transaction (KIP-890, transaction version 2). False if the client has
+   * already added them, and they are only verified.
    */
   readonly adds: boolean;
 }
@@ -127,7 +127,7 @@ export function errorOf(code: number, { adds }: TransactionParticipant, knowsAbo
       return errorCode.INVALID_PRODUCER_EPOCH;
     case errorCode.TRANSACTION_ABORTABLE:
       return knowsAbortable ? code : errorCode.INVALID_TXN_STATE;
-    // The coordinator does not authorize this broker as a broker.
+    // This broker lacks the ClusterAction permission on the coordinator.
     case errorCode.CLUSTER_AUTHORIZATION_FAILED:
       return errorCode.INVALID_TXN_STATE;
     case errorCode.CONCURRENT_TRANSACTIONS:

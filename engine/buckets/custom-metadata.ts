@@ -13,7 +13,7 @@ export interface CustomFields {
   prefix?: string;
   /** The key without its prefix and suffix. */
   mainKey?: string;
-  /** Set if the objects belong to another segment, to their layout. */
+  /** The layout of the borrowed objects. Set only if the objects belong to another segment. */
   borrowedLayout?: SegmentStore['layout'];
 }
 

@@ -131,7 +131,7 @@ export class EncryptedStore implements ObjectStore {
     yield seal(last);
   }
 
-  /** The key of the object with this header. */
+  /** Derives the encryption key of the object with this header. */
   private open(key: string, header: Uint8Array): Uint8Array {
     if (header.length < encryptionHeaderBytes) throw this.damaged(key, 'it is truncated within its header');
     const keyId = keyIdIn(header);

@@ -1,4 +1,4 @@
-// The layout of Apache Kafka's LocalTieredStorage: the files of a segment as they are, in one directory a partition.
+// The layout of Apache Kafka's LocalTieredStorage: unmodified segment files, in one directory per partition.
 import type { ObjectStore, StopSignal } from '../base/object-store.ts';
 import type { SegmentContent, SegmentDescription, StoredSegment } from '../base/segment-store.ts';
 import { BucketSegments } from './bucket-segments.ts';
@@ -17,7 +17,7 @@ export class LocalLayout extends BucketSegments {
   async copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<null> {
     const stem = this.prefix + mainKeyOf('local', segment);
     const log = exactly(content.log, segment.sizeBytes, `The log for ${mainKeyOf('local', segment)}`);
-    // The log comes last: where it is, a transaction index that is not there was never written.
+    // Write the log last. If the log exists, a missing transaction index then means that the segment has none.
     for (const kind of ['transaction', 'offset', 'time', 'leaderEpoch', 'producerSnapshot'] as const) {
       const bytes = content[kind];
       if (bytes !== null) await this.objects.put(stem + endings.local[kind], bytes, signal);

@@ -78,8 +78,8 @@ export function withKmsKey(
 }
 
 /**
- * The store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a broker's
- * keys for S3 (`rsm.config.storage.*`); the environment gives the rest. Sends no request.
+ * Opens the store at `s3://bucket/prefix` or in a directory, which the first write creates. `properties` may have a
+ * broker's S3 settings (`rsm.config.storage.*`), and the environment supplies the rest. Sends no request.
  */
 export async function openAddress(
   text: string,

@@ -10,8 +10,8 @@ export function abortRecords(): readonly MetadataRecord[] {
 }
 
 /**
- * The first records of a cluster, written by its first controller: the bootstrap records that formatting left, within
- * one transaction, and the records that their feature levels require. Content and order are those of Apache Kafka.
+ * The records that a cluster's first controller writes: the bootstrap records from formatting, in one transaction, and
+ * the records that their feature levels require. Their content and order match Apache Kafka's.
  */
 export function bootstrapRecords(
   context: DecisionContext,

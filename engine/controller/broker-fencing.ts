@@ -38,7 +38,7 @@ export class BrokerFencing {
   }
 
   fence(broker: BrokerState, why: string): void {
-    // The broker gets a new session while it waits to be fenced, or is fenced in several parts.
+    // End the expired session, so that the broker gets a fresh one while its fencing is queued or partly done.
     this.#options.sessions.end(broker.id);
     if (this.#leaving.some(({ id }) => id === broker.id)) return;
     this.#options.logger.warn({ brokerId: broker.id, why }, 'fencing a broker');

@@ -31,7 +31,10 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
 // After a partial decision, the remaining work follows from the state: a fenced broker may lead only partitions whose
 // sole replica it hosts.
 
-/** The changes of partitions come first, so that no reader sees a fenced broker as leader where another can lead. */
+/**
+ * Partition changes are written first, so that no reader sees a fenced broker leading a partition that another could
+ * lead.
+ */
 export function fenceBroker(changer: PartitionChanger, broker: BrokerState): void {
   handleBrokerUnavailable(changer, broker.id);
   if (changer.hasRoom()) changer.records.push(registrationChange(broker, { fenced: turnedOn }, 0));

@@ -195,7 +195,9 @@ function missingTopic({ image }: DecisionContext, { type, name }: ConfigResource
   return apiError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${name}' does not exist.`);
 }
 
-/** The broker that forwarded the change has checked that it is its own. Here the broker only has to exist. */
+/**
+ * The forwarding broker has already checked that the resource names that broker, so only its existence is checked here.
+ */
 function brokerProblem({ image, settings }: DecisionContext, name: string): ApiError | null {
   if (!/^[+-]?[0-9]{1,10}$/.test(name)) {
     return apiError(errorCode.INVALID_REQUEST, 'Unable to parse broker name as a base 10 number.');

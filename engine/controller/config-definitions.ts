@@ -16,7 +16,7 @@ import { errorCode } from '../protocol/errors.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { BrokerLayers, ConfigRules, CreatedTopicConfig } from './config-rules.ts';
 
-/** The rules from the definitions in engine/metadata/config, applied on top of this node's server.properties. */
+/** Builds the config rules from the definitions in engine/metadata/config and this node's server.properties. */
 export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
   let resolved: { readonly layers: BrokerLayers; readonly state: EffectiveBrokerConfig } | null = null;
   const effective = (layers: BrokerLayers): EffectiveBrokerConfig => {
@@ -70,7 +70,7 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
   };
 }
 
-/** Brokers load these topics from their disks. */
+/** Internal topics cannot be tiered, because brokers load them from local disk. */
 function ownTopicProblem(topic: string, values: ReadonlyMap<string, string>): string | null {
   const isTiered = values.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
   return isBrokersTopic(topic) && isTiered

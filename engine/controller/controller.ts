@@ -139,7 +139,7 @@ export class Controller {
     return this.#epoch !== -1;
   }
 
-  /** The number of requests without a response so far. */
+  /** The number of requests that are awaiting a response. */
   get pendingRequests(): number {
     return this.#awaitingCommit.size + this.#awaitingShards.size + this.#requests.loadingCount;
   }
@@ -154,7 +154,7 @@ export class Controller {
     this.#awaitingShards.reached(imageOffset);
   }
 
-  /** The connection by which a broker sent its last message is gone: the broker may have died. */
+  /** Called when a connection closes. If it carried a broker's latest message, that broker may have died. */
   connectionLost(connection: object): void {
     this.#lost.connectionLost(connection);
   }
@@ -256,8 +256,8 @@ export class Controller {
     const refuse = (code: number) => send(call.refuse(request, code, null, version));
     let response: object;
     try {
-      // The directories are locked, so this node's last broker process is gone, and its session is not waited for. A
-      // process elsewhere with the same id is a duplicate.
+      // This process holds the directory locks, so the node's previous broker process has exited, and its session can
+      // end at once. A process elsewhere with the same ID is a duplicate.
       if (from.isOwnBroker === true && call.apiKey === apiKey.BrokerRegistration) {
         this.#sessions.end(this.#options.settings.nodeId);
       }

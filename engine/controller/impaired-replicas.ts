@@ -26,7 +26,7 @@ export function replicaCondition(
   return condition === full && isBrokersTopic(image.topicById(topicId)?.name ?? '') ? healthy : condition;
 }
 
-/** The members of `isr` whose disks keep up. */
+/** The members of `isr` whose disks are responsive. */
 export function responsiveReplicas(
   context: DecisionContext,
   topicId: TopicId,

@@ -60,7 +60,7 @@ export function handleReplicaOffline(changer: PartitionChanger, id: NodeId, topi
   changer.change(topicId, index, target, { leaving: id });
 }
 
-/** A broker can lead again: partitions without a leader get an election. */
+/** Runs elections for leaderless partitions, now that the broker can lead again. */
 export function handleBrokerUnfenced(changer: PartitionChanger, id: NodeId): void {
   const isLeaderless = (partition: PartitionState): boolean => partition.leader === noLeader;
   const mayLackLeaders: TopicFilter = (image, topicId) => image.mayLackLeaders(topicId);
@@ -119,7 +119,7 @@ function isIn(directory: DirectoryId | undefined, logDirs: readonly DirectoryId[
   return logDirs.includes(directory);
 }
 
-/** Whether a partition of the topic may have such a shape. */
+/** Whether any partition of the topic may have a shape that matches `isSuch`. */
 function hasShape(image: WrittenView, topicId: TopicId, isSuch: (shape: PartitionShape) => boolean): boolean {
   const shapes = image.partitionShapes(topicId);
   return shapes === null || shapes.some(isSuch);

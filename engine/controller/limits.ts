@@ -1,4 +1,4 @@
-/** Kafka's own limits on one admin request in the controller. */
+/** The controller's limits. Those on the size of one admin request are Kafka's own. */
 export const controllerLimits = {
   /** Records that one request may cause; partitions that one CreateTopics may name. */
   recordsPerRequest: 10_000,

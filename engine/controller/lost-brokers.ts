@@ -31,7 +31,7 @@ export interface LostBrokersOptions extends BrokerProbes {
   fence(broker: BrokerState, why: string): void;
 }
 
-/** How often the controller decides again while a host is unreachable. */
+/** How often the controller re-evaluates the reports while a host is unreachable. */
 const weighEveryMs = 50;
 
 /** Fences brokers before their sessions expire: those whose process died, and those whose host is unreachable. */

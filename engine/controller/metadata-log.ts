@@ -22,7 +22,7 @@ export interface ControllerLog {
   leaderId(): NodeId;
   endOffset(): Offset;
   highWatermark(): Offset;
-  /** Too many records are not committed yet, so `append` takes nothing new. */
+  /** Whether too many records are uncommitted, in which case `append` rejects new decisions. */
   readonly isBacklogged: boolean;
   /**
    * Throws an error whose `reason` is one of `AppendRejection`; in that case nothing was appended. Records with

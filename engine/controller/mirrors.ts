@@ -80,7 +80,7 @@ function definitionProblem(
   if (old?.state === 'STOPPED') return `The mirror ${name} is stopped, and can only be removed.`;
   const addresses = ['bootstrapServers', 'schemaRegistryUrl'] as const;
   const isMoved = addresses.some((each) => definition[each] !== null && definition[each] !== old?.[each]);
-  // Otherwise the stored credentials could be sent to a host that was chosen by somebody who does not know them.
+  // Otherwise a user who does not know the stored credentials could have them sent to a host of their choice.
   if (isMoved && client !== '{}' && !keys.includes(clientPrefix + name)) {
     return `The addresses of the mirror ${name} can change only together with its client properties.`;
   }
@@ -91,7 +91,7 @@ function definitionProblem(
 
 /** A topic is mirrored, then stopped, then writable. Only a writable one can be mirrored again. */
 function transitionProblem({ image }: DecisionContext, name: string, old: MirrorDefinition, next: MirrorDefinition) {
-  // Commands of level 1 drop the fields that they do not know.
+  // Commands that support only mirror level 1 drop the fields that they do not know.
   const lost = (['stoppedTopics', 'startTimeMs', 'localRetentionBytes'] as const).find(
     (key) => old[key] && next[key] === undefined,
   );
@@ -133,8 +133,8 @@ function topicProblem({ image }: DecisionContext, topic: string, before: Configs
 }
 
 /**
- * The mirror would undo such a change, but perhaps only after it has destroyed records. Coordinators of level 2 mark
- * their own requests by repeating the ID of the source's topic.
+ * Rejects changes to configs that the mirror copies. The mirror would revert them, but they might destroy records
+ * first. At mirror level 2, the mirror's coordinator marks its own requests by repeating the source topic's ID.
  */
 function copiedConfigProblem({ image }: DecisionContext, before: Configs, after: Configs, keys: readonly string[]) {
   const name = before.get(mirrorNameKey);

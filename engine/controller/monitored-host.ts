@@ -18,7 +18,7 @@ export interface MonitoredHostOptions {
   changed(state: HostState, before: HostState): void;
 }
 
-/** By then the kernel's own probe has usually been acknowledged. */
+/** After this delay, the kernel's own probe has usually been acknowledged. */
 const lateMs = probeIntervalMs + 100;
 /** How many additional probes must be lost. Probes are counted because a stalled node has sent none. */
 const probesNeeded = 5;

@@ -25,7 +25,7 @@ export interface PartitionTarget {
   readonly election?: Election;
 }
 
-/** Brokers that are treated differently from their registrations, because the decision is about to change these. */
+/** Overrides for brokers whose registrations the decision is about to change. */
 export interface Exceptions {
   /** This broker may not lead. */
   readonly leaving?: NodeId;
@@ -86,8 +86,7 @@ export function changePartition(
     }
   }
   if (!rules.elrEnabled) lists.elr = [];
-  // A new leader epoch makes sure that the leader does not count a removed follower again before it knows of the
-  // removal.
+  // Bump the leader epoch, so that the leader cannot count a removed follower again before it learns of the removal.
   if (change.leader === undefined && !containsAll(lists.replicas, partition.replicas)) change.leader = partition.leader;
   noteLists(partition, lists, change, rules);
   noteLastKnownLeader(partition, change, rules);
@@ -115,9 +114,9 @@ function targetLists(partition: PartitionState, target: PartitionTarget): Lists 
 }
 
 /**
- * While the ISR is smaller than min.insync.replicas, a replica that leaves it stays eligible, because nothing was
- * acknowledged since. A broker that no longer has a replica does not: if it gets one again, its log is new. (Apache
- * Kafka keeps such a broker, and may elect it.)
+ * While the ISR is smaller than min.insync.replicas, a replica that leaves it stays eligible, because nothing has been
+ * acknowledged since. A broker that no longer hosts a replica loses its eligibility, because any later replica there
+ * starts with a new log. (Apache Kafka keeps such a broker, and may elect it.)
  */
 function eligibleLeaders(
   partition: PartitionState,

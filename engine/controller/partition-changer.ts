@@ -114,8 +114,8 @@ export class PartitionChanger {
     return {
       isAcceptableLeader: (id) => {
         const broker = image.broker(id);
-        // A broker that reports its replica's directory may lead from now on. No later event might elect it, so it is
-        // checked here.
+        // A replica may lead as soon as its broker reports an online directory for it. That is checked here, because
+        // there may be no later election.
         const isBack = directory?.broker === id && hasOnlineDirectory(broker, directory.id);
         return mayLead(id) && (isBack || hasOnlineDirectory(broker, directoryOf(partition, id)));
       },
@@ -132,7 +132,7 @@ export class PartitionChanger {
     };
   }
 
-  /** At most the number of replicas of the topic's first partition. */
+  /** The topic's min.insync.replicas, capped at the replica count of its first partition. */
   minInsyncReplicas(topicId: TopicId): number {
     let min = this.#minInsync.get(topicId);
     if (min === undefined) {

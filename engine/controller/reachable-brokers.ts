@@ -16,9 +16,9 @@ export interface ReachableBrokersOptions {
   readonly isListening: IsListening;
 }
 
-/** A broker opens its ports about when it is unfenced, or later if the machine is busy. */
+/** A broker opens its ports around the time that it is unfenced, or later on a busy machine. */
 const initialBackoffMs = 50;
-/** Small, so that a broker is reached soon after it can be. */
+/** The multiplier is small, so that a broker is probed soon after its ports open. */
 const backoffMultiplier = 1.25;
 /** These attempts span more than two and a half minutes. */
 const maxTries = 30;

@@ -24,7 +24,7 @@ export function restoredTopic(topic: CreatableTopic, topicCount: number): Restor
   }
   if (restored === null) return refuse('its extension is malformed');
   const { leaderEpoch, nextProducerId } = restored;
-  // The topics of one request are decided on the same image, so two could get one id.
+  // All topics of a request are checked against the same image, so two of them could get the same ID.
   if (topicCount > 1) return refuse('the request has other topics too');
   if (!has(restoreKey) && !has(mirrorNameKey)) return refuse(`it has no ${restoreKey}`);
   if (leaderEpoch < 0 || leaderEpoch > maxLeaderEpoch) return refuse(`leader epoch ${leaderEpoch} is out of range`);

@@ -29,10 +29,10 @@ function names(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolea
 }
 
 /**
- * Decides whether the host of a broker is unreachable. It is if the host does not respond to the controller, the broker
- * has sent it nothing for as long, and a majority of the nodes cannot reach the host either. The nodes are the unfenced
- * brokers and the controller. The suspected broker counts among them, as does a broker that reports nothing, so neither
- * one node alone nor the smaller side of a network partition is ever a majority.
+ * Decides whether a broker's host is unreachable. That requires that the host does not respond to the controller, that
+ * the broker has been silent for just as long, and that a majority of the nodes cannot reach the host either. The nodes
+ * are the unfenced brokers and the controller. They include the suspected broker and any that report nothing, so
+ * neither a single node nor the smaller side of a network partition is ever a majority.
  */
 export class Witnesses {
   private readonly nodeId: NodeId;
@@ -51,7 +51,7 @@ export class Witnesses {
     this.reports.set(id, { epoch, atMs: nowMs, silent });
   }
 
-  /** The broker is fenced because `vanished` named it. */
+  /** Records that the broker was fenced because its host is unreachable. */
   noteFenced({ id, epoch }: BrokerState, nowMs: number): void {
     this.fenced.set(id, { epoch, atMs: nowMs });
   }

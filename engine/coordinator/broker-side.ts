@@ -45,7 +45,7 @@ const leaveTimeoutMs = 5000;
 
 export interface BrokerSideOptions extends ShardFacts {
   readonly metadata: MetadataSide;
-  /** Adds memory for more rows, before any message names a row in it. */
+  /** Adds shared memory for more rows. It is called before any message refers to those rows. */
   addSegments(segments: readonly SegmentMessage[]): void;
 }
 
@@ -116,7 +116,7 @@ export class BrokerSide {
     return this.registration.lacksController;
   }
 
-  /** The metadata log is open, but not started yet. */
+  /** Call this after the metadata log is opened, but before it is started. */
   attach(): void {
     const { metadata, failures } = this.options;
     const { config, codec, fatal } = this.options.node;
@@ -294,7 +294,7 @@ export class BrokerSide {
     if (epoch >= 0 && this.options.metadata.image.committed.offset >= epoch) this.milestones.note('caughtUp');
   }
 
-  /** Adds the memory once for all shards, before any of them has it. */
+  /** Passes new shared memory to the readers outside the shards, once, before any shard gets it. */
   private addSegments(segments: readonly SegmentMessage[]): void {
     this.checkpoints?.addSegments(segments);
     this.options.addSegments(segments);

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 
-/** Commits are compared over this time, since a single late one says nothing about a clock. */
+/** Commits are sampled over this window, because a single late commit does not indicate clock skew. */
 const windowMs = 5000;
 const fewestCommits = 3;
 const toleratedMs = 1000;
@@ -29,7 +29,7 @@ export class ClockDifference {
     this.#logger = logger;
   }
 
-  /** A batch with the controller's time is committed. */
+  /** Records the commit of a batch with the controller's timestamp. */
   committed(timestampMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     const differenceMs = this.#clock.wallMs() - timestampMs;

@@ -10,11 +10,11 @@ const maxCheckIntervalMs = 1000;
  * A directory is slow after this fraction of the timeout, so the controller learns in time if all replicas are slow.
  */
 const slowFraction = 1 / 5;
-/** Fsyncs and cold reads queue at the device, so they may take this many timeouts. */
+/** Fsyncs and cold reads queue at the device, so their timeout is this many times longer. */
 const otherOperationTimeouts = 6;
 /** A full directory accepts writes again once its free space reaches this multiple of the reserve. */
 const resumeFactor = 1.25;
-/** How many timeouts a directory counts as recovering. The time doubles with each relapse. */
+/** How long a directory counts as recovering, in multiples of the timeout. The time doubles with each relapse. */
 const recoveryTimeouts = { first: 6, max: 192 };
 const defaultTimeoutMs = 5000;
 
@@ -119,7 +119,7 @@ export class DirectoryMonitor {
       if (space === undefined || space.totalBytes === 0) {
         if (!this.hasWarnedOfSpace) logger.warn({ directory }, 'the free space of a log directory is unknown');
         this.hasWarnedOfSpace = true;
-        // Appends would otherwise use up the last measurement, however much is deleted meanwhile.
+        // Clear the last measurement. Otherwise appends would eventually exhaust it, however much data is deleted.
         if (!this.isFull) measured(0, 0, false);
         return;
       }

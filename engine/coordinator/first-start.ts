@@ -63,8 +63,8 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
 }
 
 /**
- * Apache Kafka reads the file as ISO-8859-1, so a directory that is called `müller` in a UTF-8 file is `mÃ¼ller` on its
- * disk. Throws KraftStorageError if only that one exists.
+ * Apache Kafka reads its properties as ISO-8859-1, so `müller` in a UTF-8 file becomes the directory `mÃ¼ller`. Throws
+ * KraftStorageError if only the mis-decoded directory exists.
  */
 function rejectEncodingMismatch(directories: readonly string[]): void {
   for (const directory of directories) {

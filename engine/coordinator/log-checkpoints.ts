@@ -33,7 +33,7 @@ const intervalKeys: Readonly<Record<CheckpointName, string>> = {
   cleanedOffset: 'log.flush.offset.checkpoint.interval.ms',
 };
 
-/** A line of each file: the row of a log, or the bitwise complement of the row for a future log in the directory. */
+/** Identifies a checkpoint line: a log's row, or the bitwise complement of the row for a future log. */
 type Line = number;
 
 export type CheckpointedOffsets = Readonly<Record<CheckpointName, ReadonlyMap<string, number>>>;
@@ -93,7 +93,7 @@ export class LogCheckpoints {
     return this.inTurn(() => this.writeAll(which, without));
   }
 
-  /** Runs the task and writes no file until it is done, because that could overwrite what the task reads. */
+  /** Runs the task and defers checkpoint writes until it is done, because they could overwrite what it reads. */
   inTurn(task: () => Promise<void>): Promise<void> {
     this.turns = this.turns.then(task);
     return this.turns;

@@ -53,7 +53,7 @@ export class LogFinder {
   /** Directories of deleted partitions, which are to be removed. */
   private readonly toDelete: FoundLog[] = [];
   private readonly futures: FoundLog[] = [];
-  /** Logs that had committed records according to a checkpoint file, but have no directory beside that file. */
+  /** Logs that had committed records according to a checkpoint file, but are missing from that log directory. */
   private readonly missing: FoundLog[] = [];
   /** Whether a checkpoint file has a line for a log that does not exist. */
   private hasStaleLines = false;
@@ -70,7 +70,7 @@ export class LogFinder {
   async find(): Promise<void> {
     const { checkpoints } = this.options;
     await checkpoints.inTurn(() => this.findAll());
-    // A new topic with the name of such a log must not inherit the line.
+    // Remove stale lines, so that a new topic with the same name does not inherit them.
     if (this.hasStaleLines) await checkpoints.write();
   }
 

@@ -32,7 +32,7 @@ export interface MainOptions {
   readonly mirrorEntry?: URL;
   readonly checksum: Checksum;
   readonly compression: Compression;
-  /** Native code that could not be loaded and is replaced by JavaScript, a line each. */
+  /** One message for each native module that failed to load and fell back to JavaScript. */
   readonly missingNatives: readonly string[];
   /** See native-bindings/portable.ts. */
   readonly isPortable: boolean;
@@ -100,7 +100,7 @@ export async function main(options: MainOptions): Promise<void> {
   options.signals.handOver(stopOnce(node, logger));
   logStart(node, config, nativesOf(options), logger);
   const startMs = Math.round(performance.timeOrigin + performance.now() - startedAt);
-  // Such a script may also use the HTTP ports at once.
+  // A script that waits for the readiness line may also use the HTTP ports at once.
   await node.httpSettled();
   const served = config.isBroker ? config.brokerListeners : config.controllerListeners;
   logger.info({ nodeId: config.nodeId, startMs }, `serving on ${shownListeners(served)}`);

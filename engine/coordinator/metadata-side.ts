@@ -78,9 +78,7 @@ function mutationQuotas({ values }: BrokerConfig): Quotas {
   return new Quotas(new QuotaCells(QuotaCells.allocate(), sharedMs, savedMs));
 }
 
-/**
- * The node in its quorum: the metadata log, the image that follows it, the controller, and the controller's listener.
- */
+/** The quorum side of a node: the metadata log, its image, the controller and the controller's listener. */
 export class MetadataSide {
   readonly image = new MetadataImage();
   readonly random = new SystemRandom();

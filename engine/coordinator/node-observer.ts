@@ -142,7 +142,7 @@ export class NodeObserver {
     this.service.start();
   }
 
-  /** Adds memory for more rows, before any message names a row in it. */
+  /** Adds shared memory for more rows. It is called before any message refers to those rows. */
   addSegments(segments: readonly SegmentMessage[]): void {
     this.service?.send({ kind: 'segments', segments });
   }
@@ -222,7 +222,7 @@ export class NodeObserver {
   }
 }
 
-/** The names by which all threads count connections. */
+/** The listener names, by which all threads index their connection counts. */
 function listenersOf(config: BrokerConfig): string[] {
   return config.listeners.map(({ listener }) => listener);
 }

@@ -10,7 +10,7 @@ import type { ShardRunner } from './shard-pool.ts';
 
 export interface NodeOptions {
   readonly properties: ReadonlyMap<string, string>;
-  /** With real ports: see `choosePorts`. */
+  /** The configuration with its ephemeral ports resolved: see `choosePorts`. */
   readonly config: BrokerConfig;
   /** The ephemeral ports in `config`. */
   readonly ports?: ChosenPorts;

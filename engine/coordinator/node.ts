@@ -258,7 +258,7 @@ export class Node {
     }
     metadata.published(changes.imageOffset);
     const { committed } = metadata.image;
-    // A cluster with an older metadata.version has no such registrations.
+    // Older metadata.versions do not support controller registration.
     if (!hasControllerRegistration(committed.features.get(metadataVersionFeature) ?? 0)) return;
     registration?.imageChanged(committed.controllers.get(this.options.config.nodeId));
   }

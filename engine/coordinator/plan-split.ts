@@ -89,7 +89,10 @@ function groupsOf(units: readonly Unit[]): Unit[][] {
   return groups;
 }
 
-/** A share of the group's connections, and the same share of its slots: those that these connections use most. */
+/**
+ * Selects a fraction of the group's connections, and the same fraction of its slots, preferring the slots that these
+ * connections use most.
+ */
 function divide(group: readonly Unit[], share: number): Unit[] {
   const connections = group.filter(({ isSlot }) => !isSlot).sort((a, b) => b.cost - a.cost);
   const moved = new Set(takeUpTo(connections, costOf(connections) * share, ({ cost }) => cost));

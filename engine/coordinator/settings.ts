@@ -57,7 +57,7 @@ const loadsModules = /(^|\s)(-r|--require|--import|--loader|--experimental-loade
 export function sizeThreadPool(config: BrokerConfig): void {
   if (process.env.UV_THREADPOOL_SIZE !== undefined) return;
   const disks = config.logDirs.length * (plannedShards(config) + 1);
-  // A cleaning has one operation in flight.
+  // Each compaction has one operation in flight.
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.maxThreads);
   // A hung directory tier occupies three threads, and an upload reads with one more.
   const ofTier = config.values.boolean('remote.log.storage.system.enable') ? 4 : 0;

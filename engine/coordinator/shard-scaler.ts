@@ -46,7 +46,7 @@ export class ShardScaler {
   private wantedShards = 0;
   /** For each shard, the earliest time at which it may take part in another split. */
   private readonly cooldownUntilMs: number[] = [];
-  /** Since when the last shard in use could have been merged into another. */
+  /** The time since which the load has been low enough to merge the last active shard into another. */
   private calmSinceMs = Number.POSITIVE_INFINITY;
   /** Shards that are no longer in use but have kept slots, with the time of the next try. */
   private readonly unemptied = new Map<ThreadIndex, number>();

@@ -152,7 +152,7 @@ export class ShardThreads {
     for (let shard = 0; shard < shards; shard++) this.sendListen(shard);
     await listening;
     if (shards === this.options.shards) return;
-    // A handoff waits for every shard, and metadata would wait with it.
+    // Skip scaling while a shard is late, because a handoff would wait for it and block metadata publishing.
     const look = (): void => (failures.pulseMonitor.isAnyLate ? undefined : this.scaler.check());
     this.scalerTimer = setInterval(look, limits.pulseIntervalMs).unref();
   }

@@ -15,7 +15,7 @@ export class StaleCheckpoints {
   /** Topics deleted since the files were last known to have no lines of deleted topics. */
   private readonly removed = new Set<string>();
   private cleared: object | null = null;
-  /** The files are being written without the topics that were deleted by then. */
+  /** Whether the files are being rewritten without the deleted topics. */
   private isClearing = false;
 
   constructor(write: WriteWithout) {

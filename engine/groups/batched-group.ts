@@ -27,7 +27,7 @@ export interface GroupDecision {
 export abstract class BatchedGroup {
   abstract readonly type: BatchedType;
   abstract readonly group: RecordedGroup;
-  /** Whether the group can have offsets in `__consumer_offsets`, and ends when they have expired. */
+  /** Whether the group can have offsets in `__consumer_offsets`, and is deleted when they have expired. */
   readonly hasOffsets: boolean = true;
   /** Whether a classic client may take over the group ID while the group is empty. */
   readonly givesWayToClassic: boolean = false;
@@ -40,7 +40,7 @@ export abstract class BatchedGroup {
    * are committed, even if the caller no longer waits.
    */
   ended: (() => void) | null = null;
-  /** The version of the topics in the metadata hash. */
+  /** The topics version at which the metadata hash was last computed. */
   topicsVersion = -1;
   /** Records are being written, so further decisions wait. */
   isWriting = false;

@@ -57,7 +57,7 @@ export class ClassicGroup {
   readonly members = new Map<string, ClassicMember>();
   /** Members that joined this generation and have not asked for their assignment yet. */
   readonly pendingSyncs = new Set<string>();
-  /** The initial rebalance delay that the group waits for, and how far it may still be extended. */
+  /** The current initial rebalance delay, and the time by which it may still be extended. */
   initialDelayMs = 0;
   initialDelayLeftMs = 0;
   /** The initial delay has elapsed, and the group is waiting for pending members. */

@@ -65,7 +65,7 @@ export class ClassicMember {
     });
   }
 
-  /** The member's favourite among the protocols that all support; undefined if it has none of them. */
+  /** The member's preferred protocol among the candidates, or undefined if it supports none of them. */
   vote(candidates: ReadonlySet<string>): string | undefined {
     return this.protocols.find(({ name }) => candidates.has(name))?.name;
   }

@@ -28,8 +28,8 @@ export function decide(context: GroupContext, served: BatchedGroup, decision: Gr
 }
 
 /**
- * The newest records of these groups were read, and are not known to be committed. Decisions wait for the outcome, as
- * they do for a batch of this coordinator.
+ * Blocks decisions for groups whose latest loaded records are not known to be committed. They wait for the outcome, as
+ * they would for this coordinator's own batch.
  */
 export function holdDecisions(context: GroupContext, groups: readonly BatchedGroup[]): AppendOutcome {
   for (const served of groups) served.isWriting = true;

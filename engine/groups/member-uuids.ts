@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 const timeBytes = 6;
 const timedUuid = /^([0-9a-f]{8})-([0-9a-f]{4})-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
-/** A uuid as text, as Java prints it: random (version 4), or with a time in front (version 7). */
+/** Generates a UUID in Java's text format: random (version 4), or with a timestamp prefix (version 7). */
 export function memberUuid(random: Random, timeMs?: number): string {
   const bytes = new Uint8Array(16);
   random.fill(bytes);

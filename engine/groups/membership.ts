@@ -44,7 +44,7 @@ export function syncGroup(context: GroupContext, request: SyncGroupRequest, wait
   if (group === undefined) return refuse(errorCode.UNKNOWN_MEMBER_ID);
   const refused = syncError(group, request);
   if (refused !== 0) return refuse(refused);
-  // The next coordinator may lack this assignment, and give the same generation another one.
+  // This assignment may be uncommitted, so the next coordinator could issue a different one for the same generation.
   if (group.state === 'Stable' && context.groupsInTail.has(groupId)) return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const member = group.member(memberId);
   if (member.syncing !== null) respondToSync(context, group, member, errorCode.REBALANCE_IN_PROGRESS);

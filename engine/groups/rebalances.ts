@@ -41,7 +41,7 @@ interface Known extends PastRebalance {
   bytes: number;
 }
 
-/** The memory of a rebalance besides its texts. */
+/** The memory of a rebalance entry, excluding its strings. */
 const objectBytes = 512;
 const namedInReason = 3;
 
@@ -68,9 +68,7 @@ export class Rebalances {
     this.forgetOldest();
   }
 
-  /**
-   * More members joined, left or timed out since the group's last rebalance began. `reason` is added to its reasons.
-   */
+  /** Adds later membership changes, and their `reason`, to the group's latest rebalance. */
   add(groupId: string, changes: MemberChanges, reason = ''): void {
     const last = this.groups.get(groupId)?.at(-1);
     if (last === undefined) return;

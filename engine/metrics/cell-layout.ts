@@ -57,7 +57,7 @@ export const counterNames = [
   'deletedOffsets',
 ] as const;
 
-/** The numbers of groups, and what the cleaner found. */
+/** Gauges for group counts and the log cleaner. */
 const groupGauges = [
   'emptyGroups',
   'preparingGroups',
@@ -81,7 +81,7 @@ const cleanerGauges = ['dirtiestPercent', 'uncleanableLogs', 'cleanerLookAgeMs']
 export type GroupGauge = (typeof groupGauges)[number];
 export type CleanerGauge = (typeof cleanerGauges)[number];
 
-/** What a thread holds now, as it last reported; 0 once it is dead. */
+/** A thread's current resource usage, as last reported. The gauges of a dead thread are 0. */
 export const gaugeNames = [
   'ingressBytes',
   'fetchBytes',
@@ -125,8 +125,8 @@ export const scalarCell = Object.fromEntries(scalars.map((name, index) => [name,
 /** How many APIs (by key), versions and error codes are counted individually; higher numbers are not counted. */
 export const countedApis = 115;
 /**
- * These use the places of API keys that do not exist. Fetch is also counted separately for consumers and replicas, as
- * in Apache Kafka.
+ * Fetch is also counted separately for consumers and followers, as in Apache Kafka. These counters use unassigned API
+ * keys.
  */
 export const fetchConsumerKey = countedApis - 2;
 export const fetchFollowerKey = countedApis - 1;

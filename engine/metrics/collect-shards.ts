@@ -117,7 +117,10 @@ function collectConnections(out: Exposition, source: MetricsSource): void {
   out.sample(sumScalar(source, 'failedAuthentications'), 'refused');
 }
 
-/** Visits the listeners of connections, by thread; a thread here is what Apache Kafka calls a network processor. */
+/**
+ * Visits each listener's connection counters on each thread. A thread corresponds to a network processor in Apache
+ * Kafka.
+ */
 function eachListener(
   { threads, listeners }: MetricsSource,
   visit: (cells: Float64Array, at: number, labels: readonly [string, number]) => void,

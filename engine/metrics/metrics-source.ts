@@ -48,7 +48,7 @@ export function runningShards({ shards, node }: Pick<MetricsSource, 'shards' | '
   return shards - node.get('unstartedShards');
 }
 
-/** Bytes a second of throttled replication (KIP-73). */
+/** The rates of throttled replication in bytes per second (KIP-73). */
 export interface ThrottledRates {
   leader(): number;
   follower(): number;

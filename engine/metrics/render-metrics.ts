@@ -19,7 +19,7 @@ export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment
   const sums = sumThreads(source.threads);
   collectTopics(out, source);
   collectRequests(out, source, sums);
-  // The publisher tells only shards which partitions exist, so a node without shards does not know them.
+  // Partitions are published only to shards, so a node without shards has no partition metrics.
   if (source.shards > 0) {
     collectPartitions(out, source);
     collectGroups(out, source);

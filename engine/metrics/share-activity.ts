@@ -47,7 +47,7 @@ export interface ShareMetrics {
   readonly omitted: number;
 }
 
-/** Series without a report for so long are dropped, which makes room for others. */
+/** A series that has not been reported for this long is dropped to make room for others. */
 export const shareSeriesLifeMs = 15 * 60_000;
 
 export function noShareCounts(): ShareCounts {

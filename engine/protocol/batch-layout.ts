@@ -32,6 +32,6 @@ export const batchAttributes = {
   deleteHorizon: 0x40,
   /** Millrace's own, for delayed records: some records of the batch are not for consumers. */
   hides: 0x4000,
-  /** Millrace's own: each record of the batch ends the wait of an earlier one. */
+  /** Millrace-specific: each record of the batch settles an earlier delayed record. */
   settles: 0x2000,
 } as const;

@@ -59,7 +59,7 @@ export type GroupCall =
       /** The offsets belong to the open transaction of this producer. */
       readonly producer?: MachineProducer;
     }
-  /** All lookups of one request about some groups; `repeatedBytes` limits how much is returned more than once. */
+  /** One request's offset lookups for several groups. `repeatedBytes` limits the size of duplicate results. */
   | {
       readonly api: 'offsetFetch';
       readonly requests: readonly OffsetFetchRequestGroup[];

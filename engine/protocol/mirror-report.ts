@@ -51,7 +51,10 @@ export interface MirroredTopicReport {
   readonly unmeasured?: number | undefined;
   /** Partitions whose logs lack the oldest records that the source has. */
   readonly startingLate?: number | undefined;
-  /** Offsets that the source deleted before they were copied, in logs that had nothing to lose. */
+  /**
+   * Offsets that the source deleted before they were copied, and that were skipped because no local records were at
+   * risk.
+   */
   readonly skippedOffsets?: number | undefined;
 }
 
@@ -114,7 +117,7 @@ export interface PromotionRequest {
   /** Patterns of the topics to promote. The default is all. */
   readonly topics?: readonly string[] | undefined;
   readonly waived?: Waivers | undefined;
-  /** Nothing is verified. The fence of these topics is removed instead. */
+  /** If set, the request removes the fence from these topics, and verifies nothing. */
   readonly removesFence?: boolean | undefined;
 }
 
@@ -126,7 +129,7 @@ export interface Waivers {
   readonly logStarts: readonly string[];
 }
 
-/** Without blockers, all records and offsets of the source were here when the response was made. */
+/** If there are no blockers, all of the source's records and offsets had been copied at the time of the response. */
 export interface PromotionCheck {
   /** Up to 100 reasons why the promotion is blocked. */
   readonly blockers: readonly string[];

@@ -99,5 +99,5 @@ export const scrubStatusShape = shape.fields<ScrubStatus>({
   corruptions: shape.listOf(corruptionShape),
 });
 
-/** The detail of lost offsets whose loss cannot be accepted. */
+/** The explanation for a lost offset range that an operator cannot discard. */
 export const lostMarkerDetail = 'a transaction marker is among them, so they cannot be skipped';

@@ -20,7 +20,7 @@ export interface Acquired {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
-  /** This is the last delivery, and the one before may have crashed its member. */
+  /** Set on the final delivery attempt if the previous attempt may have crashed its consumer. */
   readonly isSuspect?: true;
 }
 

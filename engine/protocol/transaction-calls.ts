@@ -3,7 +3,7 @@ import type { TransactionState as DescribedTransaction } from './generated/descr
 import type { TransactionState as ListedTransaction } from './generated/list-transactions-response.js';
 import type { Init } from './types.ts';
 
-/** Values are those of `TransactionStatus` in the records of `__transaction_state`. */
+/** Each state's index is its `TransactionStatus` value in the records of `__transaction_state`. */
 export const transactionStates = [
   'Empty',
   'Ongoing',

@@ -30,7 +30,10 @@ export interface MessageCodec {
 /** Lazy codec imports by API key or record type. */
 export type CodecLoaders = Readonly<Record<number, (() => Promise<MessageCodec>) | undefined>>;
 
-/** Name, type (`[]` before that of an array), first and last version, and for a tagged field its default. */
+/**
+ * A field's name, its type (with the prefix `[]` for an array), its first and last version, and its default if it is
+ * tagged.
+ */
 export type FieldShape = readonly [name: string, type: string, lowest: number, highest: number, left?: unknown];
 
 /** The fields of a record as data, for code that shows them. */

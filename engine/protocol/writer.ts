@@ -67,8 +67,8 @@ export class Writer {
   }
 
   /**
-   * Starts the next of many small outputs, after the last one in shared memory. Earlier outputs do not change. The
-   * memory is freed when no output in it is used any more.
+   * Starts the next of many small outputs after the previous one, in a common buffer. Earlier outputs do not change.
+   * The buffer is freed when none of its outputs is in use.
    */
   next(): this {
     const isShared = this.#bytes.length === sharedBytes;

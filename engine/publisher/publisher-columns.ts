@@ -24,7 +24,9 @@ export interface WrittenRows {
   readonly topicConfigs: TopicRow[];
 }
 
-/** Writes the committed image into the shared columns: partition rows first, the topic row, which counts them, last. */
+/**
+ * Writes the committed image into the shared columns. Partition rows are written before the topic row that counts them.
+ */
 export class ColumnPublisher {
   readonly #image: MetadataImage;
   readonly #shared: SharedMetadataWriter;

@@ -111,9 +111,9 @@ export class RaftCore {
   }
 
   /**
-   * A removed voter may become a candidate until its removal is known to be committed, like any voter. It may be the
-   * only one that has the record, and then no node without the record would get its vote. Its own vote does not count
-   * (Ongaro's thesis, 4.2.2).
+   * A removed voter may still become a candidate until its removal is known to be committed. It may be the only node
+   * with that record, and would then refuse its vote to every other candidate. Its own vote does not count (Ongaro's
+   * thesis, 4.2.2).
    */
   mayBecomeCandidate(): boolean {
     if (this.isVoter()) return true;
@@ -264,7 +264,10 @@ export class RaftCore {
     }
   }
 
-  /** A role entered and left in one step has sent nothing yet: drop its effects, the next role emits them. */
+  /**
+   * A role that is entered and left within one step has sent nothing yet. Its effects are dropped, and the next role
+   * emits its own.
+   */
   #discardTransitionEffects(): Set<RaftEffect['type']> {
     const taken = new Set<RaftEffect['type']>();
     for (;;) {

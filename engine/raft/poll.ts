@@ -102,8 +102,8 @@ function pollLeader(core: RaftCore, role: RoleOf<'leader'>) {
 function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
   const late = core.due(role.fetchDeadlineMs);
   if (late && core.mayBecomeCandidate()) return core.becomeProspective();
-  // An observer has lost touch with its leader. The leader may count on it for a majority, without this node knowing,
-  // and then needs its vote.
+  // An observer that has lost contact with its leader must grant votes again: it may have been added as a voter without
+  // knowing it, and be needed for a majority.
   if (late) role.hasFetched = false;
   if (role.snapshot !== null) {
     core.send(role.leaderId, {
@@ -133,8 +133,8 @@ function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number) {
 }
 
 /**
- * Every node that responds names the leader. An unreachable host is neither waited for nor asked while there are
- * others.
+ * Discovers the leader by fetching from any node, because every response names it. Unreachable hosts are skipped while
+ * there are other nodes to ask.
  */
 function fetchFromAnyone(core: RaftCore) {
   const { silentHosts } = core;

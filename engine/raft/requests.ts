@@ -68,7 +68,10 @@ function canGrantVote(core: RaftCore, request: VoteRequest): boolean {
   return core.leaderId === -1 && upToDate;
 }
 
-/** A claim that a node leads, from that node or from others. @returns false if it contradicts what this node knows. */
+/**
+ * Handles a claim, from any node, that `leaderId` leads the epoch. @returns false if it contradicts what this node
+ * knows.
+ */
 export function acceptLeader(core: RaftCore, leaderId: NodeId, epoch: LeaderEpoch): boolean {
   if (epoch < core.epoch) return true;
   if (epoch > core.epoch) {
@@ -134,7 +137,7 @@ function handleFetch(core: RaftCore, id: number, request: FetchRequest) {
   if (position.kind === 'diverging') return core.respond(id, { ...response, diverging: position.end });
   const { replica, offset, highWatermark } = request;
   const waitMs = core.parked.length < maxParkedFetches ? Math.min(request.maxWaitMs, maxFetchWaitMs) : 0;
-  // Parked first: committing may end this leadership, and then all waiting requests get their responses.
+  // Park the fetch first, because the commit may end this leadership, which completes all parked requests.
   core.parked.push({ id, offset, highWatermark, deadlineMs: core.nowMs + waitMs });
   if (replica.id !== core.local.id) core.role.leadership.fetched(replica, offset, core.end.offset, core.nowMs);
   commitAsLeader(core);

@@ -265,7 +265,7 @@ export type RaftEffect =
   | { readonly type: 'append-batches'; readonly batches: readonly ReplicatedBatch[] }
   /** Remove records at and above `offset`; the log's end moves at once. */
   | { readonly type: 'truncate'; readonly offset: Offset }
-  /** `to` below -1: bootstrap server number -2 - to. */
+  /** A `to` below -1 refers to the bootstrap server with the index `-2 - to`. */
   | { readonly type: 'send'; readonly correlation: number; readonly to: NodeId; readonly request: RaftRequest }
   /** For 'fetch' with `readFrom` ≥ 0 the driver adds records from there; for 'fetch-snapshot' the file's bytes and size. */
   | { readonly type: 'respond'; readonly id: number; readonly response: RaftResponse; readonly readFrom: Offset }

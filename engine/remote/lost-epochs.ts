@@ -7,9 +7,9 @@ import type { LogView } from './shard-services.ts';
 type KnownEpochs = Pick<LogView, 'epochs' | 'logStartOffset' | 'localLogStartOffset'>;
 
 /**
- * The epochs of tiered records that lie before the log's first epoch, if any. A log whose `leader-epoch-checkpoint` is
- * missing or damaged rebuilds only the epochs on disk, and would take its tiered segments for those of another history.
- * Where the tier has several histories, the one with the later epoch has replaced the others.
+ * The epochs of tiered records before the log's first epoch, if any. A log whose `leader-epoch-checkpoint` is missing
+ * or corrupt rebuilds only the epochs on local disk, and would mistake its tiered segments for those of another
+ * lineage. If the tier has several lineages, the one with the latest epoch has replaced the others.
  */
 export function lostEpochs(catalog: PartitionCatalog | undefined, view: KnownEpochs): EpochStart[] {
   const { logStartOffset, localLogStartOffset, epochs } = view;
@@ -29,7 +29,10 @@ export function lostEpochs(catalog: PartitionCatalog | undefined, view: KnownEpo
   return found.reverse();
 }
 
-/** The log with its lost epochs, for reads. The log itself gets them back only on a leader, in its next round. */
+/**
+ * Adds the lost epochs to a view of the log, for reads. The log itself recovers them only on the leader, in its next
+ * round.
+ */
 export function withLostEpochs<Log extends KnownEpochs>(catalog: PartitionCatalog | undefined, log: Log): Log {
   const lost = lostEpochs(catalog, log);
   const last = lost.at(-1);

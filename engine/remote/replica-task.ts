@@ -141,7 +141,7 @@ export class ReplicaTask {
     );
     const sinceMs = new Map(dangling.map(({ segmentId }) => [segmentId, this.danglingSinceMs.get(segmentId) ?? nowMs]));
     this.danglingSinceMs = sinceMs;
-    // The `copyFinished` event of such a segment may be among those that the topic has lost.
+    // An unfinished segment that overlaps missing offsets may only have lost its `copyFinished` event.
     const mayBeNeeded = (segment: ListedSegment): boolean => missing.some((range) => overlap(range, segment));
     const abandoned = dangling.filter(
       (segment) => nowMs - sinceMs.get(segment.segmentId)! >= graceMs(this.parts) && !mayBeNeeded(segment),

@@ -133,7 +133,7 @@ export class SegmentUploader {
     return finished;
   }
 
-  /** Consumers are served from ranges of objects, which not every server can send. */
+  /** Verifies that the server supports range requests, which remote fetches need. */
   private async readRange(segment: RemoteSegment, watchdog: Watchdog): Promise<void> {
     const { store } = this.parts;
     const what = `${store.objects.address}${store.keysOf(segment)[0]}`;

@@ -76,7 +76,7 @@ export interface TieringStatuses {
   readonly fates: readonly TieringStatus[];
 }
 
-/** Any shard serves it for all partitions. */
+/** Any shard can serve this request for all partitions. */
 export const fatesOf: Service<readonly TieredPartition[], TieringStatuses> = { name: 'fatesOf' };
 
 /** From a shard, for `millrace status`. */

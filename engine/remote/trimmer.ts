@@ -4,14 +4,17 @@ import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
 import { graceMs, type TierParts } from './tier-parts.ts';
 
-/** The events of a segment are rewritten when this many records follow them, plus this many for each live segment. */
+/**
+ * A segment's events are rewritten once they are followed by `records` records, plus `perSegment` for each live
+ * segment.
+ */
 const slack = { records: 1000, perSegment: 8 } as const;
 /**
  * Small numbers of records are deleted only at this interval. If they were never deleted, each could keep a local
  * segment and its files alive.
  */
 const fewRecordsMs = 180_000;
-/** One round writes at most this many segments of a partition again. */
+/** The maximum number of a partition's segments whose events are rewritten in one round. */
 const repeatsAtOnce = 1000;
 
 interface Usage {
@@ -66,7 +69,7 @@ export class Trimmer {
     if (usage === undefined) return;
     const oldOffset = metadata.position(home) - slack.records - slack.perSegment * usage.segmentCount;
     if (usage.firstNeededOffset >= oldOffset) return;
-    // In Apache Kafka's cache a segment of another history would displace the one that replaced it.
+    // Skip segments of another lineage, which would displace their replacements in Apache Kafka's cache.
     const old = (metadata.partition(view.term)?.segments ?? []).filter(
       (each) =>
         each.recordOffset < oldOffset &&

@@ -20,23 +20,23 @@ export function ringBytes(slots: number): number {
 }
 
 /**
- * Positions within a descriptor that every kind shares. `token` is the credit that the descriptor travels on; a
- * completion repeats it. Words from `argument` on belong to the kind.
+ * The word positions that all descriptor kinds share. `token` identifies the request's credit, and its completion
+ * echoes it. Words from `argument` on depend on the kind.
  */
 export const descriptorWord = {
   kind: 0,
   token: 1,
-  /** Connection slot, and the generation of its tenant. */
+  /** The connection's slot, and the slot's generation. */
   connection: 2,
   connectionGeneration: 3,
-  /** Chunk of the sender's arena (of the receiver's, in a chunk return), and the bytes in it that are meant. */
+  /** A chunk of the sender's arena (the receiver's, in a chunk return), and a byte range within it. */
   chunk: 4,
   from: 5,
   length: 6,
   argument: 7,
 } as const;
 
-/** Kinds from `firstOwn` on are given out by the code that sends them. */
+/** Kinds from `firstOwn` on are defined by the code that sends them. */
 export const descriptorKind = { chunkReturn: 1, control: 2, firstOwn: 16 } as const;
 
 /** Chunk return: `token` holds how many refs follow it. */
@@ -53,8 +53,9 @@ export const doorbellTokenWord = 2;
 export const doorbellState = { awake: 0, asleep: 1 } as const;
 
 /**
- * Arena: slabs of the largest chunk's size from `arenaStartBytes` on, so that a chunk's offset from there is its index
- * times the smallest chunk; after them one word a slab, the size class it is split into, or `slabUnused`.
+ * An arena has slabs of the largest chunk size, starting at `arenaStartBytes`. A chunk's offset from there is its index
+ * times the smallest chunk size. The slabs are followed by one word per slab, which holds its size class or
+ * `slabUnused`.
  */
 export const slabUnused = -1;
 
@@ -81,5 +82,5 @@ export function wordsOfArena(buffer: SharedArrayBuffer): Int32Array {
 /** A chunk ref is `generation << indexBits | index`, a non-negative int32. */
 export const chunkRef = { indexBits: 20, indexMask: (1 << 20) - 1, generationMask: (1 << 11) - 1 } as const;
 
-/** Shared tables: the first word of a row is its sequence, odd while its writer is at work. */
+/** In shared tables, a row's first word is its sequence number, which is odd during a write. */
 export const rowWord = { sequence: 0, first: 1 } as const;

@@ -87,8 +87,8 @@ export class SharedTable {
   // --- reading
 
   /**
-   * One int32 column. A single word is never read half-written. Code that found the row by an atomic read sees the
-   * state at that time or a newer one, so a plain read is enough, at a tenth of the cost.
+   * Reads one int32 column. A single word cannot be torn. A caller that found the row with an atomic read sees a state
+   * at least that recent, so a plain read is enough, at a tenth of the cost.
    */
   readInt32(row: number, column: number): number {
     return this.wordsOf(row)[this.baseOf(row) + column]!;

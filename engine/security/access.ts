@@ -1,9 +1,9 @@
 import type { AclOperation, AclResource } from './acl-codes.ts';
 
 /**
- * Which results of an authorization check go to the audit log. A denial counts as an attempt only if the client asked
- * for exactly that. A check that chooses between forms of the response, or filters it, is `ifAllowed`, and one that
- * only reports a client's permissions is `never`. These are the flags of Apache Kafka's `Action`.
+ * Which results of an authorization check go to the audit log. A denial is logged only if the client explicitly
+ * requested the operation. A check that filters the response or chooses its form is `ifAllowed`, and one that only
+ * reports a client's permissions is `never`. These correspond to the flags of Apache Kafka's `Action`.
  */
 export type Audited = 'always' | 'ifAllowed' | 'never';
 

@@ -1,9 +1,8 @@
 import type { StateBatch } from '../protocol/share-state.ts';
 
 /**
- * Where batches overlap, the higher delivery count wins, and then the higher state. So the order of writes does not
- * matter, and a write that is repeated changes nothing. Tidy batches are sorted and do not overlap, and equal neighbours
- * are joined.
+ * Where batches overlap, the higher delivery count wins, and then the higher state. Writes are therefore commutative
+ * and idempotent. Normalized batches are sorted and do not overlap, and equal neighbours are merged.
  */
 
 /** Sorts and merges arbitrary batches, dropping the records below `startOffset`. */

@@ -205,7 +205,7 @@ export class SharePartition {
     }
   }
 
-  /** The write may or may not have taken effect, so the next one includes every span that it could have had. */
+  /** The write may or may not have taken effect, so the next write includes every span that it could have contained. */
   notStored(): void {
     for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span, true).deliveryCount > 0;
     this.hasChanges = true;

@@ -83,7 +83,7 @@ export class Link {
   readonly pending: (PendingRequest | undefined)[];
   /** Our produces that the peer has appended and that still await replication, by the peer's wait ID. */
   readonly written = new FreshMap<number, unknown>();
-  /** How many more of the peer's produces may wait for replicas without a response. */
+  /** How many more of the peer's produces may await replication without getting an early response. */
   pendingWaitsLeft: number = limits.pendingWaitsPerPeer;
   /** The id of the last wait that got an early response. */
   lastWait = 0;
@@ -138,7 +138,7 @@ export class Mesh {
   private readonly handlers: (DescriptorHandler | undefined)[] = [];
   private readonly doorbells: Int32Array;
   private readonly ready: ReadyRings;
-  /** The first `unpublishedCount` are the links that were written to. The array keeps its size. */
+  /** The first `unpublishedCount` entries are the links with unpublished writes. The array never shrinks. */
   private readonly unpublished: Link[] = [];
   private unpublishedCount = 0;
   private readonly options: MeshOptions;

@@ -112,7 +112,7 @@ function serve(
   return true;
 }
 
-/** Authorizes the ready partitions and finds their owners. Returns the number of those that have failed. */
+/** Authorizes the ready partitions and finds their owners. Returns how many failed. */
 function resolveReady(request: Request, services: BrokerServices, context: FetchContext): number {
   const { session, reader, allPartitions } = context;
   const { access, exchange, peer } = request;
@@ -125,7 +125,7 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
     }
   }
   const mayFetch = !exchange.isFromReplica || access.allows('ClusterAction', 'Cluster', clusterName);
-  // A follower copies the records of all producers, so it would fall behind with the share of one.
+  // A follower replicates the records of all producers, so it would fall behind with only one connection's time slice.
   if (exchange.isFromReplica && mayFetch) exchange.prioritize?.();
   let failedCount = 0;
   for (const partition of session.ready()) {

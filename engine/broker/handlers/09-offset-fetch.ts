@@ -60,7 +60,7 @@ function onlyGroup({ groupId, topics, unknownTaggedFields }: OffsetFetchRequest)
   return { groupId, memberId: null, memberEpoch: -1, topics: named, unknownTaggedFields };
 }
 
-/** The request for the groups' coordinator, with topics by name; and the topics of the request that do not exist. */
+/** The request for the group's coordinator, with topics by name, and the requested topics that do not exist. */
 interface Asked {
   readonly request: OffsetFetchRequestGroup;
   readonly unknown: readonly OffsetFetchRequestTopics[];

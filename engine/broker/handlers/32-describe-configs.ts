@@ -46,7 +46,7 @@ import type { Request } from '../request.ts';
  */
 const documentationSince = 3;
 
-/** Where configs are found: on a shard in shared columns and deltas, on the coordinator in the committed image. */
+/** The sources of configs: shared columns and deltas on a shard, or the committed image on the coordinator. */
 export interface ConfigSources {
   readonly nodeId: NodeId;
   readonly logLevels: LogLevels;

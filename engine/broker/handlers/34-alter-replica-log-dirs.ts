@@ -38,7 +38,7 @@ export function handleAlterReplicaLogDirs(
         codes.set(partition, isTooLongForFuture(topic, partition) ? INVALID_TOPIC_EXCEPTION : code);
         continue;
       }
-      // This reserves its position in the response.
+      // Reserve the partition's position in the response.
       codes.set(partition, 0);
       items.push({
         owner: services.placement.shardOf(hash, partition),

@@ -55,8 +55,8 @@ export function handleDescribeLogDirs(
 type Asked = ReadonlyMap<string, ReadonlySet<number>> | null;
 
 /**
- * How many partitions are handled in one turn. A long list of requested partitions takes memory while it waits for
- * another response.
+ * How many partitions are handled in one turn. An explicit partition list is handled all at once, because it would hold
+ * memory while queued behind another long response.
  */
 function atOnce(asked: Asked): number {
   return asked === null ? limits.describedAtOnce : Number.POSITIVE_INFINITY;
@@ -74,7 +74,8 @@ function partitionsByTopic({ topics }: DescribeLogDirsRequest): Asked {
 }
 
 /**
- * Logs that were not opened since the start: their owners open them, and publish their sizes in the runtime columns.
+ * Lists the logs that have not been opened since startup. Their owners open them and publish their sizes in the runtime
+ * columns.
  */
 function* unmeasured(
   asked: Asked,
@@ -170,7 +171,7 @@ function lagOf({ runtime }: BrokerServices, row: PartitionRow, directories: read
   return isKnown ? end - futureEnd : -1;
 }
 
-/** Topics may be created and deleted meanwhile. */
+/** Topics may be created and deleted during the iteration. */
 function* topicsAsked(asked: Asked, { topics }: BrokerServices): Generator<TopicRow> {
   if (asked === null) {
     for (let row = 0; row < topics.rowCount; row++) if (topics.isLive(row)) yield row;

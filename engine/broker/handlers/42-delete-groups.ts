@@ -4,7 +4,7 @@ import { callByPartition } from '../ask-groups.ts';
 import type { HandlerOf } from '../handler.ts';
 
 /**
- * DeleteGroups, versions 0 to 2: deletes groups without members, and all of their offsets. A group that is named twice
+ * DeleteGroups, versions 0 to 3: deletes groups without members, and all of their offsets. A group that is named twice
  * appears once in the response.
  */
 export const handleDeleteGroups: HandlerOf<'DeleteGroups'> = (request, context, services, respond) => {

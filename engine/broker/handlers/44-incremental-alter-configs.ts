@@ -182,7 +182,10 @@ function decideLoggers(
   return resultFor(resource, outcome.errorCode, outcome.errorMessage);
 }
 
-/** With any other name no dead letter would be written, and the queue would stall. The prefix is a broker config. */
+/**
+ * A dead-letter topic's name must start with a prefix from the broker config. Otherwise no dead letter would be
+ * written, and the queue would stall.
+ */
 function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerServices): string | null {
   const key = 'errors.deadletterqueue.topic.name';
   const change = configs.find(({ name }) => name === key);

@@ -52,7 +52,7 @@ export const handleDescribeTopicPartitions: HandlerOf<'DescribeTopicPartitions'>
   }
 };
 
-/** The names of all topics that the client may see, from `first` on. */
+/** The first `max` topic names, starting at `first`, that the client may see. */
 function* smallestNames(
   first: string,
   max: number,

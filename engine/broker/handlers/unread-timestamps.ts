@@ -5,7 +5,7 @@ import { positionsPerRequest, type Unread } from '../../protocol/unread-times.ts
 import type { HandlerOf } from '../handler.ts';
 
 /**
- * If every partition of a request names offsets, the response has the end offsets, and the timestamps at the named
+ * If the request lists offsets for every partition, the response has the end offsets and the timestamps at the listed
  * offsets.
  */
 export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerOf<'ListOffsets'> {

@@ -7,8 +7,8 @@ import type { MemberSession, SessionPartition } from './share-sessions.ts';
 const sessionsOfPeers = new WeakMap<Peer, Set<MemberSession>>();
 
 /**
- * Opens a session that ends with its connection. The other shards drop an earlier session of the member, and report
- * their session counts. `opened` gets null if that is more than `group.share.max.share.sessions`.
+ * Opens a session that ends with its connection. The other shards drop any earlier session of the member, and report
+ * their session counts. `opened` gets null if the total exceeds `group.share.max.share.sessions`.
  */
 export function openSession(
   groupId: string,

@@ -13,6 +13,6 @@ export interface ShareServices {
   ): void;
   /** A session has ended with its connection. */
   countEviction(): void;
-  /** How long the locks of a group last. */
+  /** The group's record lock duration. */
   lockMsOf(groupId: string): number;
 }

@@ -16,7 +16,7 @@ export const customFieldNames = ['REMOTE_SIZE', 'OBJECT_PREFIX', 'OBJECT_KEY'] a
 
 export interface AivenOptions {
   readonly prefix?: string;
-  /** What is compressed and encrypted in one piece, and so the least that a read of such a segment fetches. */
+  /** The unit of compression and encryption, and so the smallest read from a segment that uses either. */
   readonly chunkBytes?: number | undefined;
   /** `heuristic`: unless the segment's first batch is compressed already. */
   readonly compression?: boolean | 'heuristic';
@@ -75,7 +75,7 @@ export class AivenLayout extends BucketSegments {
   }
 }
 
-/** Turns one log into the bytes of its object, and remembers how. */
+/** Encodes one log as an object, and records the encoding for the manifest. */
 class LogWriter {
   private readonly logBytes: number;
   private readonly chunkBytes: number;
@@ -117,7 +117,7 @@ class LogWriter {
   }
 }
 
-/** The codec is in the last byte of the attributes, which batches of the old formats have elsewhere. */
+/** The codec is in the last byte of the attributes, whose position differs in the legacy formats. */
 function startsUncompressed(log: Uint8Array): boolean {
   const codecAt = log[magicAt] < 2 ? 17 : 22;
   return log.length > codecAt && (log[codecAt] & 7) === 0;

@@ -85,7 +85,7 @@ export class S3Store implements ObjectStore {
     return await this.put(key, source.get(sourceKey, null, signal), signal);
   }
 
-  /** After a broken connection it resumes where it was, in the same version of the object. */
+  /** After a broken connection, the read resumes at the same position in the same version of the object. */
   async *get(key: string, range: ByteRange | null, signal?: StopSignal): ByteStream {
     const target = this.target('Reading', key);
     let [at, end] = boundsOf(range);

@@ -5,8 +5,8 @@ const slabBytes = 1 << 20;
 const minReadBytes = 256 << 10;
 
 /**
- * Connections that read up to 1 MiB at a time. Node's own read 64 KiB, and a download then takes about 40 % more CPU
- * time. TLS would gain nothing, because it passes on one record at a time.
+ * An HTTP agent whose connections read up to 1 MiB at a time. With Node's default of 64 KiB, a download takes about 40
+ * % more CPU time. TLS would gain nothing, because it delivers one record at a time.
  */
 export class WideAgent extends Agent {
   override createConnection(options: ClientRequestArgs): Socket {

@@ -238,7 +238,7 @@ export class BrokerRegistration {
     const request = controllerRegistrationRequest({ ...this.#options, endpoints });
     this.#ask(keys.controllerRegistration, request, (response) => {
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? -1;
-      // A cluster with an older metadata.version has no such registrations.
+      // Older metadata.versions do not support controller registration.
       if (code === 0 || code === errorCode.UNSUPPORTED_VERSION) this.#registerBroker();
       else this.#later(registrationRetryMs, () => this.#registerController(endpoints));
     });

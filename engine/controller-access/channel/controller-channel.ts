@@ -26,7 +26,7 @@ export type ChannelOutcome =
 
 /** A request, in both forms: for this process's controller and for the network. */
 export interface ChannelRequest {
-  /** The API key on the wire: the request's own, or Envelope's. */
+  /** The API key on the wire: either the request's own, or that of Envelope. */
   readonly apiKey: number;
   readonly minVersion: number;
   readonly maxVersion: number;

@@ -67,7 +67,7 @@ export class DirectoryAssignments {
     this.timer?.cancel();
   }
 
-  /** The log of this row could not be opened, and clients wait for another leader. */
+  /** Prioritizes a row whose log could not be opened, because its clients are waiting for another leader. */
   scanSoon(row: PartitionRow): void {
     this.urgent.add(row);
   }

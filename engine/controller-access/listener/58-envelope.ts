@@ -106,7 +106,7 @@ function serve(
   exchange.onResponse = (reply) => {
     onResponse(reply).catch((error: unknown) => fail(envelope, error));
   };
-  // The connection is the broker's and carries other clients' requests, so it stays open.
+  // The broker forwards other clients' requests over this connection too, so it stays open.
   exchange.aborted = () => respond(envelope, errorCode.INVALID_REQUEST, null);
   start();
 }

@@ -44,7 +44,7 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
   }
   for (const { item, count } of given.values()) {
     if (count > 1) {
-      // Repeated items get one result, and none of them is carried out.
+      // Duplicate topics get a single error, and are not deleted.
       refused.push(result(item, item.name === null ? repeatedId : repeatedName));
       continue;
     }
@@ -114,7 +114,7 @@ function response(responses: readonly Result[]): Response {
   return { throttleTimeMs: 0, responses };
 }
 
-/** Decoded items of old versions have only a name; those of new versions have what the client gave. */
+/** Old versions identify topics only by name. Newer ones have the name or ID that the client sent. */
 export function refuseDeleteTopics(request: DeleteTopicsRequest, code: number, message: string | null): Response {
   const items = [...request.topics, ...request.topicNames.map(byName)];
   return response(items.map((item) => result(item, apiError(code, message))));

@@ -53,8 +53,8 @@ function assign(
   const partition = changer.partition(topicId, index);
   if (partition === undefined) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   if (!partition.replicas.includes(broker.id)) return errorCode.NOT_LEADER_OR_FOLLOWER;
-  // If the replica's old directory is gone, its log was created again elsewhere and is being filled, so it does not
-  // make its broker eligible.
+  // If the replica's old directory is gone, its log was recreated elsewhere and is still catching up, so the replica is
+  // not eligible to lead.
   const isNew = partition.leader !== noLeader && !hasOnlineDirectory(broker, directoryOf(partition, broker.id));
   const target = { directory: { broker: broker.id, id: directory } };
   changer.change(topicId, index, isNew ? { ...target, uncleanBroker: broker.id } : target);

@@ -114,7 +114,7 @@ function join(
   if (!downgrades) {
     const member = stepForward(context, served, memberId, step);
     if (isRejection(member)) return member.errorCode;
-    // The session also starts if the response comes too late for the client, which may never ask again.
+    // Start the session even if the response is late, because the client may never send another request.
     keepSession(context, served, memberId);
     return { member, isDowngrade: false };
   }

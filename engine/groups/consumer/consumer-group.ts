@@ -34,7 +34,7 @@ export class ConsumerGroup extends RecordedGroup {
   assignmentEpoch = firstEpoch;
   /** The wall-clock time of the last target assignment, or 0 if the next may be computed immediately. */
   assignedAtMs = 0;
-  /** The log still has a record of topics from a release before 4.1. */
+  /** Whether the log still has a topic metadata record from a Kafka release before 4.1. */
   hasOldTopics = false;
   readonly members = new Map<string, ConsumerMember>();
   readonly targets = new Map<string, AssignedPartitions>();

@@ -8,7 +8,7 @@ export const memberState = {
   unrevoked: 1,
   /** Some of its partitions still belong to other members. */
   unreleased: 2,
-  /** A state of a newer release. */
+  /** A state that only a newer release knows. */
   unknown: 127,
 } as const;
 

@@ -70,7 +70,7 @@ export function joinAsInstance(
   const before = group.memberOfInstance(instanceId);
   if (before === undefined) return group.members.get(memberId) ?? newMember(memberId);
   if (!isClassic && before.classic === null && before.epoch !== restartingEpoch) {
-    // The member itself joins again if it missed the response, or was fenced.
+    // The same member rejoins if it missed the response or was fenced.
     return before.id === memberId ? before : unreleasedInstance(memberId, before);
   }
   const member = { ...before, id: memberId, epoch: 0, previousEpoch: 0 };

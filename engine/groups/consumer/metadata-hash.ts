@@ -26,7 +26,9 @@ export function metadataHash(names: Iterable<string>, find: (name: string) => Gr
   return BigInt.asIntN(64, xxh3(new Uint8Array(hashes.buffer)));
 }
 
-/** Little-endian, but the halves of the id are swapped. Texts are in UTF-16, followed by their length. */
+/**
+ * The encoding is little-endian, with the halves of the ID swapped. Strings are in UTF-16, followed by their length.
+ */
 function bytesOf({ topicId, name, partitions, replicaRacks }: GroupTopic): Uint8Array {
   const racks = Array.from({ length: partitions }, (_, partition) => [...replicaRacks(partition)].sort());
   let length = 1 + 16 + 2 * name.length + 4 + 4 + partitionBytes * partitions;

@@ -5,7 +5,7 @@ import { updateEpoch } from './epochs.ts';
 import { arePatternsDue } from './patterns.ts';
 import type { ServedGroup } from './served-group.ts';
 
-/** Requests the topics for the group's regular expressions, if that is due. */
+/** Starts resolving the group's regular expressions, if a refresh is due. */
 export function refreshPatterns(context: GroupContext, served: ServedGroup, hasNew: boolean): void {
   const { group } = served;
   if (served.isResolving) return;

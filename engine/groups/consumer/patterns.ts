@@ -33,7 +33,7 @@ export function arePatternsDue(needs: PatternNeeds): boolean {
   return hasNew || patterns !== resolved.size || oldest < topicsVersion || nowMs > lastMs + refreshMs;
 }
 
-/** The message of INVALID_REGULAR_EXPRESSION. `fault`: see `CompilePattern`. */
+/** The message for INVALID_REGULAR_EXPRESSION. `fault` comes from `Patterns.faultIn`. */
 export function invalidPatternText(pattern: string, fault: string): string {
   return `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${fault}.`;
 }

@@ -57,7 +57,7 @@ export interface ResolvedPattern {
 interface ValueByKind {
   /** Begins an epoch of the group. Its tombstone deletes the group. */
   readonly groupEpoch: { readonly epoch: number; readonly metadataHash: bigint };
-  /** Topics in the form of releases before 4.1. They are not read, only deleted. */
+  /** The topic metadata record of Kafka releases before 4.1. It is never read, only deleted. */
   readonly oldTopics: 'unread';
   readonly member: MemberMetadata;
   readonly targetEpoch: TargetEpoch;

@@ -11,7 +11,7 @@ import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor } from './targets.ts';
 
 export interface SubscriptionChange {
-  /** The member has other topic names or another expression than before. */
+  /** Whether the member's subscribed topic names or regular expression have changed. */
   readonly isNew: boolean;
 }
 

@@ -53,7 +53,7 @@ export function deleteShareGroup(context: GroupContext, served: ServedShareGroup
     const { initializing, initialized } = group.head.partitions;
     // Another request has deleted the group, and a new group with offsets may have reused its ID.
     if (context.batched.get(group.id) !== served) done(errorCode.GROUP_ID_NOT_FOUND);
-    // A member may have come and gone meanwhile, and left state behind.
+    // A member may have joined and left in the meantime, leaving state behind.
     else if (initializing.size + initialized.size > 0) deleteShareGroup(context, served, done);
     else deleteBatchedGroup(context, served, done);
   };
@@ -76,7 +76,7 @@ export function deleteShareGroup(context: GroupContext, served: ServedShareGroup
   });
 }
 
-/** Topics were deleted. If that cannot be recorded, the next coordinator of the group does it. */
+/** Removes deleted topics from the group's state. If the write fails, the group's next coordinator removes them. */
 export function forgetTopics(
   context: GroupContext,
   served: ServedShareGroup,

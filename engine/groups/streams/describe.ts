@@ -20,7 +20,7 @@ export function describeStreamsGroups(context: GroupContext, call: StreamsDescri
     const topology = served?.isRecorded === true ? served.group.topology : null;
     if (served === undefined || topology === null) return { groupId, ...missingGroup(context, 'streams', groupId) };
     const { group } = served;
-    // After a change of the coordinator, no heartbeat may have come yet.
+    // After a coordinator failover, no heartbeat may have built the view yet.
     served.view ??= TopicView.of(topology, context.topics, null);
     return {
       groupId,

@@ -143,8 +143,8 @@ function leave(
   if (isRejection(member)) return refuse(member);
   const reply = { response: { memberId, memberEpoch, status: [] } };
   if (memberEpoch === restartingEpoch) {
-    // It keeps its tasks until its session expires. Their assignment epoch becomes 0, so that the restarted process can
-    // commit offsets for them in any epoch.
+    // The member keeps its tasks until its session expires. Their assignment epoch becomes 0, so that the restarted
+    // process can commit offsets for them in any epoch.
     const since = new Map(
       member.since.keys().flatMap((task) => (member.revoking.has(task) ? [] : [[task, 0] as const])),
     );

@@ -1,4 +1,6 @@
-/** Lays a topology over the cluster's topics: how many partitions its internal topics need, and which tasks it has. */
+/**
+ * Resolves a topology against the cluster's topics, to find its tasks and the partition counts of its internal topics.
+ */
 import { type Status, statusCode } from '../../protocol/streams-calls.ts';
 import { streamsLimits } from './limits.ts';
 import { copartitioned, inOrder, inputsOf, type Subtopology, type TopicInfo, type Topology } from './topology.ts';
@@ -13,11 +15,11 @@ export interface Ready {
   readonly kind: 'ready';
   /** By subtopology. */
   readonly tasks: ReadonlyMap<string, TaskRange>;
-  /** The partitions of each internal topic. */
+  /** The partition count of each internal topic. */
   readonly partitions: ReadonlyMap<string, number>;
 }
 
-/** Members stay in the group without tasks, and are told why. */
+/** The topology cannot run yet. Members stay in the group without tasks, and get a status with the reason. */
 interface Waiting {
   readonly kind: 'waiting';
   readonly status: Status;

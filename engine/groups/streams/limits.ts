@@ -1,7 +1,7 @@
 export const streamsLimits = {
   /** Tasks per group. Even if one member gets them all, the records fit in a batch of the usual size. */
   tasks: 50_000,
-  /** The partitions of repartition topics are found in up to one round for each subtopology. */
+  /** Computing the partition counts of repartition topics takes up to one round per subtopology. */
   subtopologies: 1000,
   /** The id is part of the name of every task. Kafka Streams uses numbers. */
   subtopologyIdLength: 100,

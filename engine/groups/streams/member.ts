@@ -31,7 +31,7 @@ export interface StreamsMemberMetadata {
   readonly clientHost: string;
   readonly rebalanceTimeoutMs: number;
   readonly topologyEpoch: number;
-  /** A member is one thread. The threads of a process share its directory of state. */
+  /** A member is one stream thread. The threads of a process share its state directory. */
   readonly processId: string;
   /** Where the process serves interactive queries. */
   readonly endpoint: Endpoint | null;
@@ -84,7 +84,7 @@ export function isSameEndpoint(one: Endpoint | null, other: Endpoint | null): bo
   return one?.host === other?.host && one?.port === other?.port;
 }
 
-/** Whether an assignor could not tell the two apart. */
+/** Whether both members' metadata is equivalent for assignors. */
 export function isSameToAssignors(one: StreamsMemberMetadata, other: StreamsMemberMetadata): boolean {
   return (
     one.topologyEpoch === other.topologyEpoch &&

@@ -25,7 +25,10 @@ export class ServedStreams extends BatchedGroup {
   shutdownBy: string | null = null;
   /** Changes whenever members must learn again which endpoint has which partitions. */
   endpointEpoch = 0;
-  /** Monotonic: when a member may be asked for the topology's description again, and how often that was done. */
+  /**
+   * The monotonic time at which a member may next be asked for the topology description, and the number of requests so
+   * far.
+   */
   descriptionDueMs = Number.NEGATIVE_INFINITY;
   descriptionRequests = 0;
 

@@ -55,8 +55,8 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
 }
 
 /**
- * Whether a task's changelogs may have more records than this. Running tasks do not report their size, but the group's
- * offsets say how many records a task can have read at most.
+ * Whether a task's changelogs may have more than `records` records. Running tasks do not report their size, but the
+ * group's offsets give an upper bound on the records that a task has read.
  */
 function mayHaveMore(
   { offsets }: GroupContext,

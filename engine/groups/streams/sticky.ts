@@ -78,7 +78,7 @@ class Placement {
   private readonly threads = new Map<string, Thread>();
   private readonly processes: Process[];
   private readonly owners = new Map<StreamsTask, Thread>();
-  /** The threads that have state of a task, the best first. */
+  /** The threads that have local state for each task, best first. */
   private readonly copies = new Map<StreamsTask, Thread[]>();
   /** In the order of subtopologies. */
   private readonly tasks: Placed[] = [];
@@ -117,7 +117,7 @@ class Placement {
   }
 
   targets(): TaskTargets {
-    // In this order a member keeps some tasks of every subtopology, and not all tasks of a few.
+    // With this order, a member keeps some tasks of every subtopology instead of all tasks of a few.
     const across = this.tasks.toSorted((one, other) => one.partition - other.partition);
     this.placeActive(across.map(({ task }) => task));
     this.placeStandby(across.flatMap(({ task, isStateful }) => (isStateful ? [task] : [])).reverse());

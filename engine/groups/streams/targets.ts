@@ -14,7 +14,7 @@ export interface TasksJob {
   readonly input: TaskAssignment;
   /** The group's epoch that the targets are for. */
   readonly epoch: number;
-  /** The members that had each instance id. */
+  /** The member ID for each instance ID at the start of the job. */
   readonly instances: ReadonlyMap<string | null, string>;
 }
 

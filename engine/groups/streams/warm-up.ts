@@ -26,7 +26,7 @@ interface Progress {
   minLag: bigint | null;
   /** When the lag last shrank. */
   atMs: number;
-  /** The offset that the warm-up task has reported last, and since when. */
+  /** The warm-up task's last reported offset, and when it first reported it. */
   place: { readonly offset: bigint; readonly sinceMs: number } | null;
 }
 

@@ -15,7 +15,7 @@ export const topicColumn = {
   partitionRows: 8,
   config: 9,
   flags: 10,
-  /** Goes up whenever the row gets another tenant. */
+  /** Incremented whenever the row is reused for another topic. */
   generation: 11,
   /** Next row of the same chain, plus one. */
   nextByName: 12,
@@ -40,16 +40,18 @@ export const partitionColumn = {
   lastKnownElr: 12,
   removingReplicas: 13,
   addingReplicas: 14,
-  /** 16 bytes a replica, in the order of `replicas`. */
+  /** 16 bytes per replica, in the order of `replicas`. */
   directories: 15,
 } as const;
 
-/** A runtime row has a second line: where its partition's log is being moved to, which is seldom written and read. */
+/** A runtime row has a second cache line for the rarely accessed state of log directory moves. */
 export const runtimeRowWords = 32;
 
-/** Runtime rows, with the numbers of the partition rows, written by the shard that owns the partition. */
+/** Runtime rows, which have the same indexes as the partition rows. The shard that owns the partition writes them. */
 export const runtimeColumn = {
-  /** Complement of the index of the log directory. 0, as in new memory: the partition has no log yet. */
+  /**
+   * The bitwise complement of the log directory's index. 0, the initial value, means that the partition has no log yet.
+   */
   logDirectory: 1,
   logStartOffset: 2,
   logEndOffset: 4,
@@ -58,11 +60,11 @@ export const runtimeColumn = {
   sizeBytes: 10,
   /** Wall clock milliseconds at which retention is next checked; 0 = not set. */
   nextRetentionMs: 12,
-  /** Below, a compacted log was cleaned; 0 = nowhere. */
+  /** The offset below which the log has been compacted; 0 if it never was. */
   cleanedOffset: 14,
   /** Complement of the index of the log directory that has a future log, or 0. */
   futureDirectory: 16,
-  /** 1: the future log has caught up, and the controller is to be told its directory (KIP-858). */
+  /** 1 if the future log has caught up, so its directory must be reported to the controller (KIP-858). */
   isPromoting: 17,
   futureEndOffset: 18,
   futureSizeBytes: 20,

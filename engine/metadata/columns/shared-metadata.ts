@@ -123,7 +123,7 @@ export class SharedMetadataWriter {
     return segments;
   }
 
-  /** Partition rows first, the topic row last. */
+  /** Writes the partition rows first, and the topic row last. */
   createTopic(topic: TopicRowState, partitions: readonly PartitionState[]): TopicRow {
     const topicRow = this.topics.nextRow();
     const runs = this.createPartitions(topicRow, this.topics.nextGeneration(topicRow), 0, partitions);
@@ -147,7 +147,7 @@ export class SharedMetadataWriter {
     this.topics.setConfig(topicRow, config, offset);
   }
 
-  /** DeleteTopics, by the image at `offset`. Rows stay readable until `reclaim(offset)`. */
+  /** Removes a topic as of the image at `offset`. Its rows stay readable until `reclaim(offset)`. */
   removeTopic(topicRow: TopicRow, offset: number): void {
     const runs = this.topics.runsOf(topicRow);
     const count = this.topics.partitionCountOf(topicRow);

@@ -19,7 +19,7 @@ export function bytesOfUuid(uuid: Uuid): Uint8Array {
   return scratch;
 }
 
-/** Ids are random; the type bits of a version 4 uuid are in the second and third word. */
+/** IDs are random, except for the version and variant bits in the second and third words, which this hash skips. */
 export function idHash(first: number, last: number): number {
   return first ^ last;
 }

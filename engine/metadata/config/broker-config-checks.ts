@@ -36,8 +36,8 @@ export function checkBrokerConfig(config: BrokerConfig): void {
 }
 
 /**
- * The gateway lets callers do what clients may do. If other machines can reach it, callers must authenticate, unless
- * the configuration says otherwise. Throws ConfigError.
+ * The gateway gives its callers the same access as Kafka clients. If other machines can reach it, callers must
+ * authenticate, unless the configuration opts out. Throws ConfigError.
  */
 function checkGateway({ gatewayListeners, brokerListeners, values }: BrokerConfig): void {
   checkEditors(values.text('millrace.http.editors'));
@@ -59,7 +59,10 @@ function checkEditors(text: string): void {
   );
 }
 
-/** Brokers check the tokens that the gateway gets for browsers. Throws ConfigError. */
+/**
+ * Validates the OpenID settings. The gateway obtains tokens for browsers, and the brokers verify them. Throws
+ * ConfigError.
+ */
 function checkOpenId(values: ConfigValues, listeners: BrokerConfig['brokerListeners']): void {
   if (values.text('millrace.http.openid.issuer') === '') return;
   must(

@@ -123,7 +123,7 @@ function needsNoCertificate({ host, securityProtocol }: ConfiguredEndpoint): boo
   return securityProtocol !== 'SSL' && !isLoopback(host);
 }
 
-/** Files of Kafka before version 4 may have no roles, and name a ZooKeeper instead. Throws ConfigError. */
+/** Configuration files from before Kafka 4.0 may set zookeeper.connect instead of process.roles. Throws ConfigError. */
 function refuseZooKeeperMode(properties: ReadonlyMap<string, string>): void {
   if (properties.has('process.roles') || !properties.has('zookeeper.connect')) return;
   throw new ConfigError(

@@ -32,7 +32,7 @@ function withOverrides(overrides: ReadonlyMap<string, string>): Map<string, stri
     properties.set('advertised.listeners', advertised.join(','));
     const controller = (overrides.get('controller.listener.names') ?? 'CONTROLLER').split(',')[0]!.trim();
     const own = advertised.find((entry) => listenerName(entry) === controller.toUpperCase());
-    // The configured voters take precedence over these.
+    // Configured voters take precedence over these bootstrap servers.
     if (own !== undefined) properties.set('controller.quorum.bootstrap.servers', own.slice(own.indexOf('://') + 3));
   }
   for (const [key, value] of overrides) properties.set(key, value);

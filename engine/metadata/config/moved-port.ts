@@ -4,8 +4,8 @@ import { ConfigError } from './types.ts';
 const defaultListeners = 'PLAINTEXT://:9092';
 
 /**
- * The properties with another port for clients. An advertised address that had the listener's port gets the new one too;
- * others, for example of a port forward, stay. Throws ConfigError unless there is exactly one listener for clients.
+ * Returns the properties with a new client port. Advertised addresses with the listener's old port change too, but
+ * others, such as a forwarded port, do not. Throws ConfigError unless there is exactly one client listener.
  */
 export function withClientPort(properties: ReadonlyMap<string, string>, port: number): Map<string, string> {
   const controllers = entriesOf(properties.get('controller.listener.names')).map((name) => name.toUpperCase());

@@ -35,7 +35,7 @@ function compactionProblem(topic: ConfigValues, before: () => ConfigValues): str
   if (!topic.boolean('millrace.remote.compacted')) {
     return 'Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.';
   }
-  // The cleaner would drop the traces of aborted transactions whose records are in the tier.
+  // The cleaner would remove the evidence of aborted transactions whose records are in remote storage.
   const hasDirtyTier = before().boolean('remote.storage.enable') && !isCompacted(before());
   return hasDirtyTier ? 'Compaction cannot be enabled on a topic that is already tiered.' : null;
 }

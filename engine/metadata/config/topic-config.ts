@@ -65,7 +65,7 @@ function topicDefault(name: string, broker: ConfigValues): ConfigValue {
     const value = broker.get(synonym.name);
     if (value === null) continue;
     const scaled = scale(value, synonym.factor);
-    // Kafka reads any negative retention of the broker as "for ever".
+    // Kafka treats any negative broker-level retention as unlimited.
     return name === 'retention.ms' && (scaled as bigint) < 0n ? -1n : scaled;
   }
   return fallback;

@@ -25,9 +25,9 @@ export interface PartitionState extends PartitionShape {
 export const noLeader: NodeId = -1;
 
 /**
- * Stores equal shapes as one object. A cluster of n brokers with replication factor r has about n^r of them, however
- * many partitions it has, and many more with several log directories. The pool does not know which shapes are still
- * used. So it is emptied at times, and partitions keep the objects that they have.
+ * Interns partition shapes. A cluster of n brokers with replication factor r has about n^r of them, however many
+ * partitions it has, and many more with several log directories. The pool does not track which shapes are still in use,
+ * so it is cleared occasionally. Partitions keep their existing objects.
  */
 export class ShapePool {
   /** By `hashOf`. */

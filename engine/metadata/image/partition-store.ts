@@ -153,7 +153,10 @@ function isUnclean(block: PartitionBlock, index: number, { leader }: PooledState
   return !isr.includes(leader) && !elr.includes(leader);
 }
 
-/** One object for each record, because thousands of them wait for their commit and outlive garbage collections. */
+/**
+ * Each record allocates only this one object, because thousands of them await their commit and survive garbage
+ * collections.
+ */
 class PartitionWrite implements PendingWrite, PooledState {
   readonly offset: number;
   readonly topicId: TopicId;

@@ -2,9 +2,9 @@ import { batchBaseOffset, batchPartitionLeaderEpoch, batchSizeBytes } from './ba
 import { hasBatchHeader, isOldBatch, storedLastOffset } from './old-batches.ts';
 
 /**
- * Whether the next batch, if `bytes` have its header, shows that the base offset or the leader epoch of the batch at
- * `at` is corrupt. No checksum covers these fields. A gap is otherwise normal after compaction, and so is a lasting
- * drop of the epoch in a log that was adopted from another cluster.
+ * Whether the next batch's header, if it is in `bytes`, shows that the batch at `at` has a corrupt base offset or
+ * leader epoch. No checksum covers these fields. An offset gap alone is normal after compaction, and so is a permanent
+ * epoch drop in a log adopted from another cluster.
  */
 export function isContradicted(bytes: Uint8Array, at: number, expectedOffset: number, previousEpoch: number): boolean {
   const epoch = batchPartitionLeaderEpoch(bytes, at);

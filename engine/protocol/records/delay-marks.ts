@@ -29,7 +29,7 @@ export interface RecordContent {
   readonly headers: readonly RecordHeader[];
 }
 
-/** The name of the last header of a marked record, by its mark; a delivered copy is plain. */
+/** The name of a marked record's last header, indexed by its mark. A delivered copy has the `plain` mark. */
 const lastHeaders = [
   delayHeader.sentOffset,
   delayHeader.deliverAt,

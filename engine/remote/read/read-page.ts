@@ -52,7 +52,7 @@ function readAhead(
     startBytes = 0;
     const next: number = current.endOffset + 1;
     current = next < log.localLogStartOffset ? segmentWith(catalog, log, next) : undefined;
-    // Only the index tells where the reader will enter a segment that overlaps the one before.
+    // If the next segment overlaps this one, the reader's position in it is unknown without the index.
     if (current?.segment.startOffset !== next) return;
   }
 }

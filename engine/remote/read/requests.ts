@@ -78,7 +78,7 @@ export const beginningService: Service<BeginningRequest, TierBeginning | ReadRej
 export const highestService: Service<RequestingLog, { readonly offset: number } | ReadRejection> = {
   name: 'read.highest',
 };
-/** The greatest timestamp of the segment with an offset. The store is not asked. */
+/** Returns the maximum timestamp of the segment that contains an offset, without accessing the store. */
 export const ageService: Service<
   { readonly log: RequestingLog; readonly offset: number },
   { readonly timestampMs: number } | ReadRejection

@@ -89,7 +89,7 @@ export class SegmentReader {
           : await this.bytes.read(segment, position, length, into);
         return this.check(range, bytes, position);
       }
-      // A damaged header must not hide a batch that is asked for.
+      // Verify skipped batches too, so that a corrupt header cannot hide a requested batch.
       const whole = at + sizeBytes <= window.length ? window.subarray(at) : null;
       if (!isIntactStoredBatch(whole ?? (await this.bytes.read(segment, position, sizeBytes)), 0, this.checksum)) {
         throw this.damagedAt(segment, position, 'a batch has a wrong checksum');
@@ -106,7 +106,7 @@ export class SegmentReader {
     throw this.damagedAt(segment, position, 'no batch was found');
   }
 
-  /** The batches before a damaged one are good. The next read begins at that one and fails. */
+  /** Returns the valid batches before any corrupt one. The next read starts at the corrupt batch and fails. */
   private check({ segment, offset, bound }: SegmentRange, bytes: Uint8Array, startBytes: number): CheckedBatches {
     let [at, upTo] = [0, offset];
     let [hasDelayMarks, hasTransactions] = [false, false];

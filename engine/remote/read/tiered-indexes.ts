@@ -45,7 +45,7 @@ export class TieredIndexes {
     return this.get(segment, 'transaction', new TransactionIndex(), (index) => index.isSane(segment.startOffset));
   }
 
-  /** The offset index may have led to the wrong bytes. */
+  /** Evicts the segment's offset index, which may have pointed to the wrong position. */
   forget({ segmentId }: RemoteSegment): void {
     const cached = this.known.get(`${segmentId}/offset`)?.cached;
     if (cached !== undefined) this.cache.drop(cached);

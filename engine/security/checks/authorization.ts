@@ -7,7 +7,7 @@ export interface Permission {
   readonly resource: AclResource;
   /** The condition under which it is needed; absent: always. */
   readonly when?: string;
-  /** The request does not show whether it is needed, so the handler asks for it, not the check. */
+  /** The handler checks this permission, because the request alone does not show whether it is needed. */
   readonly isInHandler?: true;
 }
 

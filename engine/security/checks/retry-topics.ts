@@ -20,7 +20,10 @@ export function mayNameDeadLetterTopic(access: Access, topic: string, configs: r
   return mayRead && mayWriteDeadLetterTopic(access, configs);
 }
 
-/** The members of a share group choose which records brokers copy there. */
+/**
+ * Naming a dead-letter topic requires permission to write to it, because a share group's members choose which records
+ * brokers copy there.
+ */
 export function mayWriteDeadLetterTopic(access: Access, configs: readonly ConfigEntry[]): boolean {
   return deadLetterTopicsIn(configs).every((target) => access.allows('Write', 'Topic', target));
 }

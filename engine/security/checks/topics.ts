@@ -86,7 +86,7 @@ export const checkCreatePartitions: Check<CreatePartitionsRequest, CreatePartiti
   return { request: { ...request, topics: allowed }, complete };
 };
 
-/** Only Apache Kafka's controller has this topic. The controller itself refuses clients that want to create it. */
+/** Only the metadata quorum has this topic. The controller itself rejects requests to create it. */
 const metadataTopic = '__cluster_metadata';
 
 export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse> = (request, { access, version }) => {

@@ -10,7 +10,7 @@ import type { ShortNamer } from './kerberos-names.ts';
 const noSecurityLayer = 1;
 /** A bit mask of layers, and three bytes for the size of a layer's buffer. */
 const layerMessage = Uint8Array.of(noSecurityLayer, 0, 0, 0);
-/** Active Directory's limit, whose tickets list a user's groups. */
+/** The limit in Active Directory, whose tickets include the user's groups. */
 const maxTokenBytes = 65_535;
 
 type ServerState =

@@ -87,7 +87,7 @@ export class TopicSubscribers {
     return this.loads[this.order[place]!]!;
   }
 
-  /** Sorts by load, then by number. The loads of one topic's subscribers are usually close together. */
+  /** Sorts by load, then by member index. The loads of one topic's subscribers are usually close together. */
   private sort(members: readonly number[]): [min: number, max: number] {
     const { loads, order, counts } = this;
     let min = Number.POSITIVE_INFINITY;

@@ -2,8 +2,8 @@ import { noOwner, PartitionOwners } from './partition-owners.ts';
 import type { AssignedPartitions, AssignmentTask } from './types.ts';
 
 /**
- * For members that all subscribe to the same topics. Each has a quota, and keeps its partitions up to that. Members
- * with room then get the remaining partitions, in the members' order; those without an owner are given away first.
+ * Assigns partitions to members that all subscribe to the same topics. Each member keeps its partitions up to its
+ * quota. Members below their quota then get the remaining partitions in order, starting with the unowned ones.
  */
 export function assignHomogeneous(task: AssignmentTask, topicIds: readonly string[]): Map<string, AssignedPartitions> {
   const places = new PartitionOwners(task, topicIds);
@@ -21,8 +21,8 @@ export function assignHomogeneous(task: AssignmentTask, topicIds: readonly strin
 }
 
 /**
- * If the partitions cannot be divided evenly, some members get one more: first those that already have one more, then
- * the last ones.
+ * If the partitions do not divide evenly, the extra ones go first to members that already have an extra one, and then
+ * to the last members.
  */
 function quotasOf({ sizes, count }: PartitionOwners): Int32Array {
   const min = Math.floor(count / sizes.length);

@@ -14,8 +14,9 @@ interface Topic {
 }
 
 /**
- * For members that subscribe to different topics. Each keeps what it had. Members with the lowest load get the free
- * partitions. Then partitions move from members with many to members with few, as long as that helps.
+ * Assigns partitions to members with different subscriptions. Each member keeps its partitions, and the least loaded
+ * get the unowned ones. Partitions then move from the most loaded members to the least loaded, as long as that improves
+ * the balance.
  */
 export function assignHeterogeneous(task: AssignmentTask): Map<string, AssignedPartitions> {
   const topics = topicsOf(task).sort(scarcestFirst);

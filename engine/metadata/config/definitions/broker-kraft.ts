@@ -1,4 +1,7 @@
-/** The node, its listeners towards the controller, the metadata quorum. The columns are explained in ../definition-table.ts. */
+/**
+ * Keys for the node, its controller listeners and the metadata quorum. The columns are explained in
+ * ../definition-table.ts.
+ */
 export const brokerKraftTable = `
 alter.config.policy.class.name | CLASS | null | | low | read-only, no effect | A Java plugin that validates configuration changes in Apache Kafka.
 auto.leader.rebalance.enable | BOOLEAN | true | | high | read-only | Whether the controller periodically runs preferred leader elections.

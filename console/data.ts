@@ -39,7 +39,7 @@ export function useData<Value>(load: () => Promise<Value>, keys: readonly unknow
   return { value, problem, reload: useCallback(() => setRound((each) => each + 1), []) };
 }
 
-/** Runs the action of a button. Returns the reason if it failed. */
+/** Runs a button's action, and tracks whether it is running and why it failed. */
 export function useAction(): [problem: string, run: (work: () => Promise<unknown>) => Promise<void>, isBusy: boolean] {
   const [problem, setProblem] = useState('');
   const [isBusy, setBusy] = useState(false);

@@ -1,6 +1,6 @@
 /**
- * JSON in which each number keeps the digits that it was written with. The gateway does the same with functions that not
- * every browser has.
+ * Parses and serializes JSON without changing the digits of its numbers. The gateway's implementation relies on
+ * functions that some browsers lack.
  */
 
 /** A number that would not survive a round trip through JavaScript: 9007199254740993, 1.0 or 1e400. */

@@ -30,9 +30,9 @@ const listsByPage = new Map(
   }),
 );
 
-/** Each check for a restricted user is a denial in the audit log, so it is not repeated with every refresh of a page. */
+/** Each check for a restricted user adds a denial to the audit log, so checks run less often than pages refresh. */
 const refreshMs = 30_000;
-/** Each name costs a request. The actions on further names stay enabled. */
+/** Each name costs a request. Names beyond this limit are not checked, and their actions stay enabled. */
 const maxCheckedNames = 100;
 
 const AccessContext = createContext<{ isComplete: boolean; denials?: Denials | undefined }>({ isComplete: false });

@@ -43,7 +43,7 @@ export function typedValue(name: string, text: string): string {
   const unitMs = unitMsOf(name);
   const units: Record<string, number> = unitMs !== undefined ? timeUnits : isSize(name) ? sizeUnits : {};
   if (!Object.hasOwn(units, word.toLowerCase())) return text;
-  // Rounding only removes the error of binary fractions, as in 1.1 s.
+  // The rounding only removes floating-point error, as in 1.1 s.
   const amount = Number((Number(digits) * units[word.toLowerCase()]!).toFixed(3)) / (unitMs ?? 1);
   return Number.isSafeInteger(amount) ? String(amount) : text;
 }

@@ -124,7 +124,7 @@ export function listIn<T = Fields>(fields: Fields, name: string): T[] {
   return (fields[name] ?? []) as T[];
 }
 
-/** The APIs name a partition's index in four ways. */
+/** The partition index has four different representations across the APIs. */
 export function indexOf(partition: Fields | number): number {
   return typeof partition === 'number'
     ? partition

@@ -34,7 +34,7 @@ const untouched: FaultState = { rules: [], offsetMs: 0, isolated: [] };
  */
 export class FaultDirectory {
   readonly path: string;
-  /** By rule: how many of its uses this process knows to be taken. */
+  /** The number of each rule's uses that this process knows to be claimed. */
   private readonly taken = new Map<number, number>();
 
   constructor(path: string) {

@@ -1,4 +1,4 @@
-/** Disturbs groups and transactional producers, through the public protocol. */
+/** Injects faults into groups and transactional producers, through the public protocol. */
 
 import { randomUUID } from 'node:crypto';
 import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';

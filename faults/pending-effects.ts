@@ -31,7 +31,7 @@ export async function pendingIsrExpansion(
   const { topics } = await client.call(apiKey.Metadata, { topics: null }, { node });
   for (const { name, partitions } of topics.filter((each) => each.name === (onlyTopic ?? each.name))) {
     for (const { partitionIndex, leaderId, replicaNodes, isrNodes } of partitions) {
-      // Its leader may be on a node that is stopped.
+      // Skip a partition whose leader may be on a stopped node.
       if (!running.includes(leaderId) && !replicaNodes.every((id) => running.includes(id))) continue;
       const missing = replicaNodes.find((id) => running.includes(id) && !isrNodes.includes(id));
       if (missing !== undefined) return `node ${missing} is not in the ISR of ${name}-${partitionIndex}`;

@@ -1,7 +1,7 @@
 /**
- * Kafka's codecs: native if the packages are installed, otherwise in TypeScript. The size of the inflated data is
- * limited, both before inflating (if the data states its size) and while it runs. Everything except native zstd works
- * on the calling thread.
+ * Kafka's codecs: native if the packages are installed, otherwise in TypeScript. The decompressed size is limited, both
+ * up front (if the data declares it) and during decompression. Everything except native zstd runs on the calling
+ * thread.
  */
 import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '../engine/base/codec.ts';
 import { batchLimits } from '../engine/base/limits.ts';
@@ -16,8 +16,7 @@ import { gzipCompress, gzipDecompress, zstdCompress, zstdDecompress } from './zl
 interface Bindings {
   readonly snappy: SnappyBlocks;
   /**
-   * Called only for frames that were checked and cannot exceed the limit; null: the decoder in TypeScript is used for
-   * all.
+   * Called only for validated frames that cannot exceed the limit. If null, the TypeScript decoder handles all frames.
    */
   readonly lz4Decompress: ((frame: Uint8Array) => Uint8Array) | null;
   readonly lz4Compress: (bytes: Uint8Array) => Uint8Array;
@@ -61,7 +60,7 @@ const zstdDefaultLevel = 3;
 const lz4FastLevel = 9;
 
 /**
- * For fewer inflated bytes than this the LZ4 decoder in TypeScript is faster: lz4-napi returns external memory
+ * Below this decompressed size, the TypeScript LZ4 decoder is faster, because lz4-napi returns external memory
  * (measured on Node 26).
  */
 const nativeLz4FromBytes = 262_144;

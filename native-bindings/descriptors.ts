@@ -50,7 +50,7 @@ export function isCached(fd: number, positionBytes: number, lengthBytes: number,
   return native?.isCached(fd, positionBytes, lengthBytes, aheadBytes) ?? false;
 }
 
-/** JavaScript cannot see what the kernel of a peer acknowledges. */
+/** Requires native code, because TCP acknowledgements are not visible to JavaScript. */
 export const canProbeConnections = native !== null;
 
 /**

@@ -43,7 +43,7 @@ export interface KerberosAddon {
 
 let addon: KerberosAddon | null | undefined;
 
-/** Loaded at its first use, because few nodes need it. Null if this system has none: see build.ts. */
+/** Loaded lazily, because few nodes need it. Null if there is no binary for this platform: see build.ts. */
 export function kerberosAddon(): KerberosAddon | null {
   if (addon === undefined) addon = loadPrebuilt<KerberosAddon>('kerberos');
   return addon;

@@ -14,8 +14,8 @@ function corrupt(what: string): CompressionError {
 }
 
 /**
- * Inflates the bytes from position `from` to `end` into `into` at `start`, at most up to `limit`. Returns the position
- * after the result.
+ * Decompresses `bytes` from `begin` to `end`, writing to `into` from `start` up to at most `limit`. Returns the end
+ * position of the output.
  */
 export function lz4DecompressBlock(
   bytes: Uint8Array,

@@ -167,7 +167,7 @@ export function lz4CompressFrame(bytes: Uint8Array, level?: number): Uint8Array 
     }
     to = end;
   }
-  // The end mark. A block that did not become smaller may have left other bytes there.
+  // Write the end mark explicitly, because an incompressible block may have left other bytes here.
   into.fill(0, to, to + 4);
   return into.subarray(0, to + 4);
 }

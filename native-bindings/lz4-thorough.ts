@@ -9,7 +9,7 @@ const hashShift = 32 - hashBits;
 /** More attempts take more time, but hardly make the block smaller: the chains of a 64 KB block are rarely longer. */
 const maxAttempts = 1024;
 
-/** How many earlier positions level 1 to 17 tries for a match. */
+/** The number of earlier positions searched for a match at a compression level from 1 to 17. */
 export function lz4AttemptsOf(level: number): number {
   return Math.min(maxAttempts, 2 ** (level - 1));
 }
@@ -44,7 +44,7 @@ class Chains {
     let best = atLeast;
     let candidate = this.newest[hashAt(bytes, at)];
     for (let left = this.attempts; left > 0 && candidate >= oldest; left--, candidate = older[candidate - start]) {
-      // If this byte differs, the match is no longer than the best one so far.
+      // If this byte differs, the match cannot be longer than the best so far.
       if (bytes[candidate + best] !== bytes[at + best]) continue;
       let length = 0;
       while (at + length < matchEnd && bytes[candidate + length] === bytes[at + length]) length++;

@@ -26,13 +26,13 @@ function loaderOf(program: number): string {
 
 /** Reading the executable takes 0.1 ms per thread start, whereas `process.report` takes 6 ms. */
 function isForMusl(): boolean {
-  // There is no folder for other CPU architectures, whose programs are laid out differently.
+  // Other CPU architectures have no prebuilt folder, and their ELF layout may differ.
   if (process.arch !== 'x64' && process.arch !== 'arm64') return false;
   let program: number;
   try {
     program = openSync('/proc/self/exe', 'r');
   } catch {
-    // Without /proc glibc is more likely, and loading a file for the other library fails with a message.
+    // Without /proc, assume glibc. If that is wrong, loading the addon fails with an error message.
     return false;
   }
   try {

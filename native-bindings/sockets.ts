@@ -1,8 +1,8 @@
 import { loadPrebuilt } from './load-native.ts';
 
 /**
- * The functions of sockets.c for the sockets of this thread. The caller chooses their slots. If a result is a number of
- * bytes, a negative one is an errno.
+ * The functions of sockets.c, for this thread's sockets. The caller assigns the slots. Functions that return a byte
+ * count return a negative errno on failure.
  */
 export interface NativeSockets {
   /**

@@ -1,8 +1,8 @@
 import { loadPrebuilt } from './load-native.ts';
 
 /**
- * The functions of tls.c, for sockets with slots from engine/io/net/native-sockets.ts. If a result is a number of
- * bytes, a negative one is an errno.
+ * The functions of tls.c, for sockets with slots from engine/io/net/native-sockets.ts. Functions that return a byte
+ * count return a negative errno on failure.
  */
 export interface NativeTls {
   /** 1 if Node has an OpenSSL that tls.c can use. */
@@ -32,7 +32,7 @@ export interface NativeTls {
   handshakeInPool(slot: number, done: (result: number) => void): void;
   /** After a short read, any further bytes trigger a poll event. */
   read(slot: number, into: Uint8Array): number;
-  /** Stops after `maxBytes`. After EAGAIN, pass the same bytes again, with or without more. */
+  /** Stops after `maxBytes`. After EAGAIN, the retry must begin with the same bytes. */
   write(
     slot: number,
     pieces: readonly unknown[],

@@ -32,7 +32,7 @@ const require = createRequire(import.meta.url);
 /** Loaded lazily, because most shards never need it. */
 const loadPiscina = (): typeof Piscina => (require('piscina') as typeof import('piscina')).Piscina;
 
-/** What a shard needs to take its share of the node's background threads. */
+/** The shared state with which a shard computes its share of the node's background threads. */
 export interface NodeThreads {
   readonly count: number;
   readonly totals: SharedArrayBuffer;
@@ -142,8 +142,8 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
 type PoolOptions = ConstructorParameters<typeof Piscina>[0];
 
 /**
- * A shard's share of the node's threads. Each has its own Piscina, because a single pool would start them all for a
- * short burst.
+ * A shard's share of the node's threads. Each thread has its own Piscina, because a single pool would start all of them
+ * for a short burst.
  */
 class SharedPool {
   private readonly queue: JobScheduler;

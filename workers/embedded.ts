@@ -24,7 +24,7 @@ import { threadModuleUrl } from './thread-module-url.ts';
 
 type StartCommand = Extract<EmbeddedCommand, { kind: 'start' }>;
 
-/** Files may still be written while they are removed. */
+/** Removal is retried, because files may still be being written. */
 const removalTries = 20;
 
 /** A fatal shard error is thrown from the event loop, which ends the process. */

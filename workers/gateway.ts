@@ -19,7 +19,7 @@ const failed = (fields: object, message: string): void =>
 const warn = (fields: object, message: string): void =>
   report({ kind: 'warning', message, reason: JSON.stringify(fields, withReasons) });
 
-// The coordinator writes the log.
+// Warnings and errors are logged by the coordinator.
 const logger = { debug: () => undefined, info: () => undefined, warn, error: failed };
 
 try {

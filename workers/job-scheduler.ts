@@ -15,7 +15,7 @@ interface Job {
 
 /**
  * Assigns a shard's background jobs to numbered threads (docs/decisions/0009). The node's threads are divided among the
- * shards in proportion to their jobs. Jobs start in arrival order, except that one further thread takes only small ones.
+ * shards in proportion to their jobs. Jobs start in arrival order, but one extra thread is reserved for small ones.
  */
 export class JobScheduler {
   private readonly nodeThreads: number;

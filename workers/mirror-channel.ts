@@ -12,7 +12,7 @@ import type {
 
 type Directories = readonly { readonly path: string }[];
 
-/** Without `promotion`, it asks for the reports. */
+/** A call without `promotion` requests the reports. */
 interface Call {
   readonly id: string;
   readonly promotion?: PromotionRequest;

@@ -44,7 +44,7 @@ try {
   tier.start();
   const toMetrics = openMetricsChannel(task.directories, 'remote', () => {});
   setInterval(() => toMetrics.postMessage({ kind: 'tier', report: tier.report() }), reportEveryMs);
-  // Uploads in flight are not waited for: the next leader deletes what they leave.
+  // Exit without waiting for uploads in flight: the next leader deletes incomplete ones.
   port.once('message', () => {
     tier.close();
     process.exit(0);

@@ -15,7 +15,8 @@ export class ScrubThread {
       filename: threadModuleUrl('./jobs/verify-segment.ts', import.meta.url).href,
       minThreads: 0,
       maxThreads: 1,
-      // A repair must not wait for the throttled pass, nor a requested pass for the one that it cancels.
+      // Tasks run concurrently, so that a repair does not wait for a throttled pass, nor a new pass for the one it
+      // cancels.
       concurrentTasksPerWorker: 3,
       idleTimeout: 30_000,
       atomics: 'disabled',

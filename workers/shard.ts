@@ -384,7 +384,7 @@ class ShardThread {
   }
 }
 
-// For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
+// The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.
 export { runShard as 'module.exports' };
 
 /** Throws from the event loop, where nothing catches it, because the thread's state can no longer be trusted. */

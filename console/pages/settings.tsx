@@ -41,7 +41,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
   const [chosen, choose] = useState('');
   const [wanted, setWanted] = useState('');
   const own = resource.name === '' ? 'allBrokers' : resource.type;
-  /** Null resets it. */
+  /** A null `text` resets the config. */
   const change = (key: string, text: string | null) =>
     run(async () => {
       const value = text === null ? null : typedValue(key, text);

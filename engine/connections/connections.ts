@@ -272,7 +272,7 @@ export class Connections implements RequestHandler {
     (this.options.ensureTurn ?? this.options.requestTurn)();
   }
 
-  /** Whether responses wait for the next `flush`. */
+  /** Whether any responses are waiting for the next `flush`. */
   get hasResponses(): boolean {
     return this.ready.length > 0;
   }

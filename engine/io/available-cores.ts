@@ -21,8 +21,8 @@ function readText(path: string): string {
 }
 
 /**
- * The whole cores that this process may use, at least one. Node's count misses the CPU quota in some layouts of cgroup
- * v1, so the quotas of the process's cgroup and of its ancestors are read here.
+ * The number of whole cores that this process may use, at least one. Node's count misses the CPU quota in some cgroup
+ * v1 layouts, so this reads the quotas of the process's cgroup and its ancestors.
  */
 export function availableCores(read: ReadText = readText, hostCores = availableParallelism()): number {
   const quotas = read('/proc/self/cgroup')
@@ -51,7 +51,7 @@ function v2Quota(read: ReadText, directory: string): number {
   return coresOf(quota, period);
 }
 
-/** No limit is `max` in cgroup v2, and -1 in v1. */
+/** An unlimited quota is `max` in cgroup v2, and -1 in v1. */
 function coresOf(quota: string, period: string | undefined): number {
   const cores = Number(quota) / Number(period);
   return cores > 0 ? cores : Number.POSITIVE_INFINITY;

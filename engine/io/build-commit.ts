@@ -6,7 +6,7 @@ import { dirname, resolve } from 'node:path';
 /** `git archive` fills this in (see .gitattributes), which covers the tarballs that npm fetches from Git hosts. */
 const archivedCommit = '$Format:%H$';
 
-/** The abbreviated commit, or null if it is unknown. A package has the one that tools/bundle.ts recorded. */
+/** The abbreviated commit hash, or null if it is unknown. In a package, tools/bundle.ts has recorded it. */
 export function buildCommit(): string | null {
   const root = dirname(createRequire(import.meta.url).resolve('#package.json'));
   return sourceCommit(root) ?? abbreviate(readText(root, 'dist/commit'));

@@ -4,11 +4,13 @@ import { isPortable } from '../../native-bindings/portable.ts';
 import { errnoOf } from './disk/errors.ts';
 import { type FileLock, lockFile, lockHolder } from './file-lock.ts';
 
-/** A log directory is in use. The message is one line, suitable as the last one that the process prints. */
+/**
+ * A log directory could not be locked. The message is a single line, suitable for printing before the process exits.
+ */
 export class DirectoryLockError extends Error {
   override readonly name = 'DirectoryLockError';
   readonly directory: string;
-  /** `held`: by another process, or twice by this one. `unavailable`: locking could not be tried. */
+  /** `held`: another process, or this one, already holds the lock. `unavailable`: locking could not be attempted. */
   readonly reason: 'held' | 'unavailable';
 
   constructor(reason: 'held' | 'unavailable', directory: string, detail: string) {

@@ -24,7 +24,9 @@ async function verifiedNameOf(address: string, names: NameService): Promise<stri
     .catch(() => address);
 }
 
-/** The canonical name of each address of a host. An unknown host is returned as it is, and fails when it is used. */
+/**
+ * The canonical name of each address of a host. An unknown host is returned unchanged, so that it fails later, on use.
+ */
 export function canonicalNamesOf(host: string, names = system): Promise<string[]> {
   return names.addressesOf(host).then(
     (addresses) => Promise.all(addresses.map((each) => verifiedNameOf(each, names))),

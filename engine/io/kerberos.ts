@@ -56,7 +56,7 @@ const causesOfClients: typeof causesOfBoth = {
   181: 'noCredentials',
   195: 'noCredentials',
 };
-/** By the major codes GSS_S_NO_CRED and GSS_S_CREDENTIALS_EXPIRED. */
+/** Keyed by the major status codes GSS_S_NO_CRED and GSS_S_CREDENTIALS_EXPIRED. */
 const generalCauses: typeof causesOfBoth = { [7 << 16]: 'noCredentials', [11 << 16]: 'expired' };
 
 function addonOrProblem(): KerberosAddon | string {
@@ -89,7 +89,7 @@ type ServiceName = Pick<KerberosInputs, 'service' | 'host'>;
 const knownServices = new Map<string, ServiceName>();
 const maxKnownServices = 10_000;
 
-/** Java's name for a service comes first, and then the name that MIT's rules in krb5.conf give. */
+/** Yields the service name that Java would use, and then the one that MIT's rules in krb5.conf produce. */
 async function* namesOf(service: string, wasRefused: boolean): AsyncGenerator<ServiceName> {
   const known = knownServices.get(service);
   if (known !== undefined && !wasRefused) yield known;

@@ -16,7 +16,7 @@ export interface LoggerOptions {
   readonly level?: LogLevel | SharedArrayBuffer;
   /** Paths of fields that are never logged, in pino's form (`config.password`, `*.secret`). */
   readonly redact?: readonly string[];
-  /** File descriptor; unless given, see `chooseLogOutput`. */
+  /** The file descriptor to write to. For the default, see `chooseLogOutput`. */
   readonly fd?: number;
 }
 
@@ -47,7 +47,7 @@ export function createLogger(options: LoggerOptions): Logger {
       level: 'debug',
       base: { thread: options.thread },
       timestamp: pino.stdTimeFunctions.isoTime,
-      // Other values are logged as they are. Without this serializer an error would be logged as an empty object.
+      // Without this serializer, an Error would be logged as an empty object. Other values pass through unchanged.
       serializers: { error: pino.stdSerializers.err },
       formatters: { level: (label) => ({ level: label }) },
       redact: { paths: [...(options.redact ?? [])], censor: '[hidden]' },

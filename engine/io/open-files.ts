@@ -7,7 +7,7 @@ import { errnoOf } from './disk/errors.ts';
 const assumedLimit = 1024;
 /** Descriptors for everything else: listeners, the controller's connections, pipes, the metadata log, checkpoints. */
 const reserved = 512;
-/** The minimum with which a thread still works, though slowly. */
+/** The fewest descriptors with which a thread still works, though slowly. */
 const fewest = 8;
 
 /**

@@ -28,7 +28,7 @@ class WriteGroup {
   readonly segments: Segment[] = [];
   readonly starts: number[] = [];
   runs = 0;
-  /** When the first batch was staged. The others use the same time, because reading the clock is expensive. */
+  /** When the first batch was staged. Later batches reuse this time, because reading the clock is expensive. */
   begunMs: TimestampMs = 0;
   waiting: Finished[] = [];
 
@@ -41,9 +41,8 @@ class WriteGroup {
 }
 
 /**
- * Appends: batches are staged during a turn and written together with one gathered write. While that is in flight,
- * later ones are collected for the next. Callbacks are called when the write (and a flush that is due by
- * flush.messages) is done.
+ * Stages batches during a turn and appends them with one vectored write. Batches staged while that write is in flight
+ * go into the next one. Callbacks run after the write, and after the flush if flush.messages requires one.
  */
 export class Appender {
   readonly #state: LogState;
@@ -188,7 +187,7 @@ export class Appender {
     });
   }
 
-  /** One gathered write of everything for one segment. */
+  /** Writes all of one segment's batches with a single vectored write. */
   #write(segment: Segment): void {
     const group = this.#inFlight;
     const from = group.starts[this.#run];
@@ -212,7 +211,7 @@ export class Appender {
     const end = isLast ? group.views.length : group.starts[this.#run + 1];
     let written = 0;
     for (let i = from; i < end; i++) written += group.views[i].length;
-    // The write has created the file. A flush that began earlier does not cover its name.
+    // This write created the file, so a flush that began earlier does not cover its directory entry.
     if (segment.sizeBytes === 0) state.areNamesDirty = true;
     segment.sizeBytes += written;
     state.appendedBytes += written;

@@ -16,13 +16,13 @@ import { syncNames, writeEpochs, writeSnapshots } from './state-files.ts';
 import { truncateWholeLog } from './truncation.ts';
 
 export interface LogBeginning {
-  /** Used only by a tiered log; any other log begins at `localLogStartOffset`. */
+  /** Used only by a tiered log; other logs start at `localLogStartOffset`. */
   readonly logStartOffset: number;
   /** The offset of the next record. */
   readonly localLogStartOffset: number;
-  /** By ascending epoch. Those that begin at the local start or later are left out. */
+  /** In ascending order. Epochs that begin at or after the local log start offset are omitted. */
   readonly epochs: readonly EpochStart[];
-  /** A `.snapshot` file with the producers as they are at the local start; null if there are none. */
+  /** The `.snapshot` file of the producer state at the local log start offset; null if there are no producers. */
   readonly producerSnapshot: Uint8Array | null;
 }
 

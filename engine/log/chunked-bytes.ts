@@ -38,7 +38,9 @@ export function cloned(chunks: ChunkedBytes): ChunkedBytes {
   return chunks.map(({ buffer }) => new DataView(buffer.slice(0)));
 }
 
-/** The first `keptBytes`, followed by zeros. The old chunks are reused, and must not be used any more. */
+/**
+ * Resizes to `sizeBytes`, keeping the first `keptBytes` and zeroing the rest. The caller must not use `chunks` again.
+ */
 export function resized(chunks: ChunkedBytes, keptBytes: number, sizeBytes: number): ChunkedBytes {
   if (sizeBytes === 0) return noBytes;
   const result = new Array<DataView>(Math.ceil(sizeBytes / chunkBytes));

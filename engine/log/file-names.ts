@@ -17,7 +17,7 @@ export const fileSuffix = {
 
 export const leaderEpochFileName = 'leader-epoch-checkpoint';
 export const partitionMetadataFileName = 'partition.metadata';
-/** Millrace's own; only logs with delayed records have it. */
+/** This file is specific to Millrace, and exists only in logs with delayed records. */
 export const delayFileName = 'delayed-records-checkpoint';
 
 /** Offsets in file names have twenty digits. */

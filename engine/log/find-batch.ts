@@ -1,4 +1,4 @@
-/** Finds batches in a segment for readers, without trusting a base offset that its neighbours contradict. */
+/** Finds batches in a segment for readers. A base offset is not trusted if the adjacent batches contradict it. */
 
 import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
@@ -41,7 +41,8 @@ export function findBatch(
   const search = (indexedOffset: number, then: LogDone<FoundBatch>): void =>
     findPosition(state, segment, offsets, indexedOffset, (bytes) => scanFor(state, segment, bytes, offset, then));
   search(offset, (error, found) => {
-    // The indexed batch may have been skipped because its base offset is too low, which its predecessor would show.
+    // A corrupt, too low base offset would make the scan skip the indexed batch. Scanning from its predecessor detects
+    // that.
     if (error === null && found.baseOffset > offset) search(offset - 1, done);
     else done(error, found);
   });

@@ -132,13 +132,14 @@ export class Flusher {
     }
     steps.push((next) => writeSnapshots(state, next, target));
     steps.push((next) => writeEpochs(state, next));
-    // This comes last: it makes the names of all files durable, also of those created by sealing a segment.
+    // The directory sync comes last, so that it also covers the files created by sealing a segment.
     steps.push((next) => syncNames(state, next));
     if (closing !== null) steps.push((next) => closing.finish(next));
     inOrder(steps, (error) => {
       state.disk = disk;
       if (error === null) {
-        // Set only after the names of the indexes are durable, because the recovery point may be published at any time.
+        // Set only once the index files' directory entries are durable, because the recovery point may be published at
+        // any time.
         assert(target <= state.logEndOffset, 'only written records can be durable');
         for (const segment of sealed) segment.isFlushed = true;
         state.flushedOffset = Math.max(state.flushedOffset, target);

@@ -54,12 +54,12 @@ function persistTable(state: LogState, segment: Segment, named: NamedTable, dura
       });
     });
   }
-  // For an empty file only the name must be durable.
+  // An empty file needs only a durable directory entry.
   if (durable && count > 0) steps.push((next) => state.disk.sync(file, next));
   inOrder(steps, (error) => state.disk.close(file, (closeError) => done(error ?? closeError)));
 }
 
-/** The entries are in the files already, but their memory was freed before they were durable. */
+/** Syncs index files whose entries were written and then evicted from memory before they were durable. */
 function syncIndexes(state: LogState, segment: Segment, done: Finished): void {
   const suffixes: string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex];
   if (segment.mayHaveAborts) suffixes.push(fileSuffix.transactionIndex);

@@ -39,7 +39,7 @@ export class LeaderEpochs {
     this.isDirty = true;
   }
 
-  /** `earlier` ends before the first entry, or within its epoch. */
+  /** `earlier` must end before the first entry, or within that entry's epoch. */
   prepend(earlier: readonly EpochStart[]): void {
     const own = this.#entries;
     this.#entries = [...earlier];

@@ -4,7 +4,7 @@ import type { EntryTable } from './entry-table.ts';
 import type { CachedPage } from './index-pages.ts';
 import type { Segment } from './segment.ts';
 
-/** The shares of the budget that tails and summaries may take. Cached pages get whatever these leave. */
+/** The fractions of the budget that index tails and summaries may use. Cached pages get the remainder. */
 const share = { sealed: 0.6, active: 0.25 } as const;
 
 /** Sizes of items in LRU order: the most recently used one is last. */
@@ -80,7 +80,7 @@ export class LoadedIndexes {
     this.sealed.touch(segment);
   }
 
-  /** The page stays in memory at least until the next call of this object. */
+  /** Marks a page as used. It stays in memory at least until the next call to this object. */
   usedPage(page: CachedPage): void {
     this.pages.set(page, page.view.byteLength);
     this.evictPages(page);

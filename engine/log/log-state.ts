@@ -89,11 +89,11 @@ export class LogState {
    * on.
    */
   keptOffset = Number.POSITIVE_INFINITY;
-  /** The directory had a checkpoint of delayed records when the log was opened. */
+  /** Whether the directory had a delayed records checkpoint when the log was opened. */
   hadDelayFile = false;
   /** The cleaning that is in progress. */
   cleaning: ActiveCleaning | null = null;
-  /** How many operations currently forbid cleanings. */
+  /** The number of operations that have paused cleaning. */
   cleaningPauseCount = 0;
   /** How many repairs are in progress. */
   repairCount = 0;
@@ -188,8 +188,8 @@ export class LogState {
   heldStableOffset = Number.POSITIVE_INFINITY;
 
   /**
-   * The first offset of the oldest transaction that was not decided below the high watermark (or the log start, if that
-   * offset was deleted); otherwise the high watermark.
+   * The first offset of the oldest transaction with no marker below the high watermark, or the log start offset if that
+   * is higher. Without such a transaction, it is the high watermark.
    */
   get lastStableOffset(): number {
     const unstable = this.producers.firstUnstableOffset;

@@ -61,10 +61,7 @@ export class LogStatus {
     return this.state.highWatermark;
   }
 
-  /**
-   * The first offset of the oldest transaction that was not decided below the high watermark; otherwise the high
-   * watermark.
-   */
+  /** The first offset of the oldest transaction with no marker below the high watermark, or else the high watermark. */
   get lastStableOffset(): number {
     return this.state.lastStableOffset;
   }

@@ -141,8 +141,8 @@ function latestWritten(
 }
 
 /**
- * Records before the log start do not count, even if their segment still exists: the search continues with the next
- * ones. Apache Kafka responds that there is no such record until it has removed the segment, some minutes later.
+ * Records before the log start offset are skipped, even if their segment still exists. Apache Kafka instead reports no
+ * match until it has removed that segment, some minutes later.
  */
 function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<OffsetAndTimestamp>) {
   const segments = [...state.segments];
@@ -241,7 +241,7 @@ function findInBatch(
 
 export type RecordCodecs = Pick<LogEnvironment, 'checksum' | 'compression'>;
 
-/** If the records cannot be read, or `batch` has only their beginning, the first offset is returned. */
+/** Falls back to the batch's first offset if its records cannot be read or `batch` is incomplete. */
 export function findTimeInBatch(
   codecs: RecordCodecs,
   batch: Uint8Array,

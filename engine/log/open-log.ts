@@ -48,9 +48,7 @@ export interface OpenLogOptions {
   readonly partition: number;
   readonly topicId: Uuid;
   readonly config: LogConfig;
-  /**
-   * Whether the directory's last process ended with the clean-shutdown marker, or this process closed the log itself.
-   */
+  /** True if the log directory has a clean shutdown marker, or this process closed the log itself. */
   readonly cleanShutdown: boolean;
   /** From the checkpoint files; 0 if they have no line for the log. */
   readonly recoveryPoint: number;
@@ -66,7 +64,7 @@ export interface OpenLogOptions {
   readonly wasOpen?: boolean;
   /** False: opening fails with `damaged` at a corrupt batch, instead of truncating the log there. */
   readonly mayTruncate?: boolean;
-  /** Name of its directory; default `topic-N`. */
+  /** The name of the log's directory, `topic-N` by default. */
   readonly directory?: string;
 }
 
@@ -313,7 +311,7 @@ class Opening {
       }
       return done(null);
     }
-    // Records below the log start were deleted, and the rest was lost: the log continues, empty, at its start.
+    // Records below the log start offset were deleted and the rest were lost, so the log restarts empty at that offset.
     const all = state.segments;
     state.segments = [];
     // Discard the producer snapshots too, since one may lie beyond all segments.

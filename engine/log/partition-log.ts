@@ -79,8 +79,8 @@ export class PartitionLog extends LogStatus {
   }
 
   /**
-   * If the topic is no longer compacted, a cleaning that is in progress is stopped. If it is no longer tiered, the log
-   * begins at its local start. True if the log start moved.
+   * Disabling compaction stops a cleaning in progress. Disabling tiering advances the log start offset to the local log
+   * start offset. Returns true if the log start offset moved.
    */
   setConfig(config: LogConfig): boolean {
     const state = this.state;
@@ -351,7 +351,7 @@ export class PartitionLog extends LogStatus {
     }, done);
   }
 
-  /** Forbids cleanings until `resumeCleaning`; a cleaning in progress ends soon. */
+  /** Pauses cleaning until `resumeCleaning`, and stops a cleaning in progress. */
   pauseCleaning(): void {
     this.state.cleaningPauseCount++;
     this.state.cleaning?.stop();

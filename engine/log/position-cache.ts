@@ -3,8 +3,8 @@ import type { Segment } from './segment.ts';
 const slots = 16;
 
 /**
- * Positions of the batches at a few offsets: the last ends of the log, and the offsets where readers will continue. So
- * a reader that follows the end, or reads through the log, needs no index.
+ * Caches the file positions of a few offsets: recent log end offsets, and the offsets at which readers will resume.
+ * Tailing and sequential readers therefore need no index lookup.
  */
 export class PositionCache {
   /** Pairs of offset and position. Typed arrays would cost each open log two allocations outside the heap. */

@@ -4,14 +4,13 @@ import { DiskView } from './disk-view.ts';
 const nothing: never = undefined as never;
 
 /**
- * A disk that reads one directory together with its small files, and serves reads from memory. It is used while a log
- * is opened, which reads half a dozen files of a few bytes. Changes of a file go to the disk itself, and so do later
- * reads of that file.
+ * A disk that preloads one directory's listing and small files, and serves reads from memory. It speeds up opening a
+ * log, which reads half a dozen tiny files. Writes go to the underlying disk, as do later reads of the written file.
  */
 export class PreloadedDisk extends DiskView {
   readonly #directory: string;
   readonly #entries: readonly ReadEntry[];
-  /** By path. Null: the file may have changed. Other paths in the directory do not exist. */
+  /** Keyed by path; null if the file may have changed. A path in the directory that has no entry does not exist. */
   readonly #known = new Map<string, ReadEntry | null>();
 
   constructor(disk: Disk, directory: string, entries: readonly ReadEntry[]) {

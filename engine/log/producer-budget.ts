@@ -7,7 +7,7 @@ export class ProducerBudget {
   nowSeconds = 0;
   /** Producers that were last seen at or before this time no longer retry. */
   idleSeconds = 0;
-  /** The node is so far above its budget that crowded partitions refuse new producers. */
+  /** The node is so far over budget that partitions with many producers reject new ones. */
   isExhausted = false;
   /** Producers were added since the memory was last measured. */
   hasGrown = false;

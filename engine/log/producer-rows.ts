@@ -21,8 +21,8 @@ const bytesPerProducer = rowBytes + 4 * slotsPerRow;
 const idBytes = new Uint8Array(8);
 
 /**
- * Rows of fixed size in insertion order, followed by a hash table with linear probing. A row is
- * named by its position in bytes, which is valid until rows are removed.
+ * Fixed-size rows in insertion order, followed by a hash table with linear probing. A row is identified by its byte
+ * position, which is valid until rows are removed.
  */
 export class ProducerRows {
   size = 0;
@@ -114,7 +114,7 @@ export class ProducerRows {
     setIntAt(this.rows, this.slotOf(this.int(row, 0), this.int(row, 4)), row + 1);
   }
 
-  /** The position of the slot that has the id, or of the empty one that it would get. */
+  /** The position of the slot that holds the ID, or of the empty slot where it would be inserted. */
   private slotOf(high: number, low: number): number {
     const slots = this.capacity * slotsPerRow;
     const mixed = Math.imul(low ^ Math.imul(high, 0x85ebca6b), 0x9e3779b1);

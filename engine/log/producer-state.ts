@@ -299,7 +299,7 @@ export class ProducerState {
     return row;
   }
 
-  /** At the partition's limit, evicts about the oldest sixteenth of the producers, as if they had expired. */
+  /** At the partition's limit, evicts roughly the oldest sixteenth of the producers, as if they had expired. */
   #evictSurplus(): void {
     const { nowSeconds, idleSeconds } = this.#budget;
     const isOverfull = this.size >= producerLimits.max;

@@ -22,7 +22,7 @@ import { noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer
 import type { ProducerKey } from './producer-key.ts';
 import { grown, ProducerRows, rowBytes } from './producer-rows.ts';
 
-/** A batch, in a row or in a history: two int32 and two float64. An unused one has no offset. */
+/** The layout of a batch in a row or a history: two int32 and two float64 fields. An unused entry has no offset. */
 const batch = { lastSequence: 0, offsetDelta: 4, lastOffset: 8, timestampMs: 16, bytes: 24 } as const;
 const newestBatch = 48;
 

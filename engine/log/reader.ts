@@ -33,7 +33,7 @@ export interface ReadResult {
   readonly lengthBytes: number;
   /** The offset at which the reader continues. */
   readonly nextOffset: number;
-  /** If not 0, the first batch did not fit: locate and read again with this many bytes, until it is 0. */
+  /** Nonzero if the first batch did not fit. The caller must then locate and read again with this many bytes. */
   readonly requiredBytes: number;
 }
 
@@ -101,7 +101,7 @@ export class LogReader {
       // The file may be removed by now, which is not a failure of the disk.
       if (segment.isGone) return done(new LogError('gone', `${segment.file.path} is gone`), noResult);
       if (error !== null) return done(error, noResult);
-      // Without this, a reader would ask again and again for the bytes that a truncated file no longer has.
+      // Otherwise a reader would retry forever on a file that was truncated.
       if (read < length && location.positionBytes + read < segment.sizeBytes) {
         const where = `${segment.file.path} ends at ${location.positionBytes + read} instead of ${segment.sizeBytes}`;
         return done(new LogError('corrupt', where), noResult);

@@ -148,7 +148,8 @@ function recoverSegment(state: LogState, segment: Segment, mayTruncate: boolean,
         false,
       );
     if (outcome !== 'corrupt' || lastGap === 0) return finish();
-    // No checksum covers a base offset. If the next batch fits without the gap, the damage is in the one before it.
+    // No checksum covers base offsets. If the next batch would fit without the gap, the previous batch is the corrupt
+    // one.
     return baseOffsetAt(state, segment, endBytes, (readError, nextOffset) => {
       if (readError !== null) return done(readError, false);
       return nextOffset === endOffset - lastGap ? recoverUpTo(state, segment, lastBatchAt, done) : finish();
@@ -187,7 +188,7 @@ function truncateSegment(state: LogState, segment: Segment, endBytes: number, ou
   );
   segment.sizeBytes = endBytes;
   segment.stagedBytes = endBytes;
-  // Truncated records must not reappear after a crash, following the records that replaced them.
+  // Sync the truncation, or after a crash the truncated records could reappear behind their replacements.
   return inOrder(
     [(next) => state.disk.truncate(segment.file, endBytes, next), (next) => state.disk.sync(segment.file, next)],
     done,

@@ -1,6 +1,6 @@
 /**
- * A log forgets the producers of restored records at the end of those records. A live producer may have the same id,
- * and its first batches would be mistaken for duplicates. The jump in the leader epoch marks that position.
+ * Producer state from restored records is discarded where those records end, which a jump in the leader epoch marks.
+ * Otherwise the first batches of a live producer with the same ID would be mistaken for duplicates.
  */
 import { restoreEpochStep } from '../base/restore.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';

@@ -124,7 +124,7 @@ function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
   );
 }
 
-/** Retention by time loads timestamps from the oldest segment on, until one is young enough. */
+/** For time-based retention, loads the segments' timestamps from the oldest up to the first that has not expired. */
 function loadOldest(state: LogState, nowMs: number, done: Finished) {
   const { retentionMs } = diskLimits(state);
   if (retentionMs < 0) return done(null);

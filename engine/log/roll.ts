@@ -9,7 +9,7 @@ import { emptyIndexes, Segment } from './segment.ts';
  */
 export function rollSegment(state: LogState, baseOffset: number, nowMs: number): Segment {
   const sealed = state.activeSegment;
-  // Two segments with one base offset would have one file.
+  // Two segments with the same base offset would share a file.
   assert(baseOffset > (sealed?.baseOffset ?? -1), 'a segment must begin after the one before');
   assert(baseOffset >= state.stagedEndOffset, 'a segment must begin at the end of the log, or later');
   if (sealed !== null) {

@@ -27,7 +27,7 @@ export interface SealedSegment extends SegmentBounds {
   readonly maxTimestampMs: number;
   readonly offsetIndex: Uint8Array;
   readonly timeIndex: Uint8Array;
-  /** Null: no transaction was aborted in it. */
+  /** Null if the segment has no aborted transactions. */
   readonly transactionIndex: Uint8Array | null;
   /** The producer state after the segment's last record. */
   readonly producerSnapshot: Uint8Array;
@@ -57,7 +57,7 @@ export class SealedSegments {
     return { segmentCount: waiting.length, sealedBytes, localOnlyBytes };
   }
 
-  /** Whether the log still has this very segment: it was not cleaned, truncated or deleted. */
+  /** Whether the segment is still in the log, and has not been cleaned, truncated or deleted. */
   has({ baseOffset, nextOffset, sizeBytes }: SegmentBounds): boolean {
     const { segments } = this.state;
     const at = segmentIndexFor(segments, baseOffset);
@@ -98,8 +98,7 @@ export class SealedSegments {
   }
 
   /**
-   * KIP-1241: reaching either limit is enough, and -1 is never reached. A timestamp in the future does not delay the
-   * upload.
+   * KIP-1241: reaching either limit is enough, and -1 disables a limit. A future timestamp does not delay the upload.
    */
   private hasWaitedEnough(segment: Segment, nowMs: number): boolean {
     const { copyLagMs, copyLagBytes } = this.state.config;

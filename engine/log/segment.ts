@@ -67,7 +67,7 @@ export class Segment {
   mayHaveAborts = false;
   /** The segment was deleted or truncated: reads that were located here get `gone`. */
   isGone = false;
-  /** The data and indexes of a sealed segment, and the names of its files, are durable. */
+  /** The sealed segment's data, indexes and directory entries are durable. */
   isFlushed = false;
   /** Index entries were written while the segment was active, and are not durable yet. */
   hasUnflushedIndexes = false;

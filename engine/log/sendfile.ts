@@ -40,7 +40,7 @@ export function pinRecords(
     range.release();
     done(null, -1);
   };
-  // The next lookup of an offset loads the indexes; this read does without them.
+  // Fall back to a plain read. The next offset lookup will load the indexes.
   if (segment.indexes === null) return refuse();
   const { offsets } = segment.indexes;
   const search = () => lastEntryIn(offsets, location);
@@ -59,7 +59,7 @@ export function pinRecords(
   });
 }
 
-/** The last index entry whose batch begins before the end of the range, and is whole below the bound. */
+/** The last index entry whose batch begins before the end of the range and lies entirely below the bound. */
 function lastEntryIn(offsets: OffsetIndex, { positionBytes, lengthBytes, upToOffset }: ReadLocation): number {
   return Math.min(offsets.indexAt(positionBytes + lengthBytes), offsets.indexFor(upToOffset - 1));
 }
@@ -79,7 +79,7 @@ function regionEndAt(
   const lastOffset = storedLastOffset(header, 0);
   const isSane = size >= batchHeaderBytes && at + size <= segmentBytes && lastOffset >= fetchOffset;
   if (!isSane || lastOffset >= upToOffset) return null;
-  // A lone batch after a gap is read, so that the next one confirms its base offset.
+  // A single batch after a gap takes the read path, which checks its base offset against the next batch.
   if (at === positionBytes && batchBaseOffset(header, 0) > fetchOffset) return null;
   const isWhole = at + size <= positionBytes + lengthBytes || (at === positionBytes && minOneBatch);
   const regionEnd = isWhole

@@ -31,7 +31,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
   );
 }
 
-/** Takes over values that change without an append. */
+/** Copies the state that can change without an append. */
 export function inheritState(state: LogState, from: LogState): void {
   state.epochs = from.epochs;
   state.epochs.isDirty = true;

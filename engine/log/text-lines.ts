@@ -50,7 +50,7 @@ export function parseInteger(text: string, min: number, max: number): number | n
     if (digit < 0 || digit > 9) return null;
     value = value * 10 + digit;
   }
-  // Not -value, because "-0" would become -0, which is not the same as 0.
+  // Plain negation would turn "-0" into negative zero.
   if (start === 1) value = 0 - value;
   return value >= min && value <= max ? value : null;
 }

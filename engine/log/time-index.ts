@@ -54,8 +54,8 @@ export class TimeIndex {
   }
 
   /**
-   * A single entry of zeros is also what remains if a crash lost the file's contents. It is correct only if the
-   * greatest timestamp of the segment is 0, and its first batch has it.
+   * A single all-zero entry may be the result of a crash that lost the file's contents. It is valid only if the
+   * segment's largest timestamp is 0 and belongs to its first batch.
    */
   get isZeroed(): boolean {
     return this.table.count === 1 && this.timestampAt(0) === 0 && this.offsetAt(0) === this.#baseOffset;

@@ -32,8 +32,7 @@ export class TransactionIndex {
   }
 
   /**
-   * Appends a transaction, unless the index has one that ended at the same offset or later: replay finds old ones
-   * again.
+   * Appends a transaction unless the index already has one that ended at or after its offset, as happens during replay.
    */
   appendNewer(transaction: AbortedTransaction): void {
     const count = this.table.count;

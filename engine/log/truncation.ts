@@ -16,8 +16,8 @@ import type { Segment, SegmentIndexes } from './segment.ts';
 import { syncNames, writeSnapshots } from './state-files.ts';
 
 /**
- * Log truncation: removes the batches that reach `offset`, and ends the log after the last one left. Runs with `writes`
- * and `flushes` held and nothing staged.
+ * Removes every batch with records at or after `offset`, so that the log ends with the last remaining batch. Runs with
+ * `writes` and `flushes` held and nothing staged.
  */
 export function truncateLog(state: LogState, offset: number, done: Finished) {
   assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
@@ -133,14 +133,14 @@ function dropSegment(state: LogState, segment: Segment, done: Finished) {
 }
 
 /**
- * Removes the last segment first, and each durably before the next: after a crash, records that were durable are not
- * verified, so a hole among them would not be found.
+ * Segments are removed newest first, each durably before the next. Recovery does not verify records below the recovery
+ * point, so it would miss a hole among them.
  */
 function dropDurably(state: LogState, segment: Segment, done: Finished) {
   inOrder([(next) => dropSegment(state, segment, next), (next) => syncRemovals(state, next)], done);
 }
 
-/** Where the first batch that is removed begins. */
+/** The start of the first batch to remove. */
 interface TruncationPoint {
   readonly positionBytes: number;
   /** The offset after the last batch that is kept. */
@@ -152,7 +152,7 @@ function truncateSegment(state: LogState, segment: Segment, offset: number, done
     if (error !== null) return done(error);
     const left = segment.truncateTo(point?.positionBytes ?? segment.sizeBytes);
     state.segments[state.segments.length - 1] = left;
-    // The log ends with its last batch: a gap before the removed one may come from a corrupt base offset.
+    // End the log at its last remaining batch, since a gap after that batch may be due to a corrupt base offset.
     state.logEndOffset = point === null ? offset : Math.max(state.logStartOffset, Math.min(offset, point.endOffset));
     return point === null ? done(null) : segment.whenFree(() => truncateFiles(state, left, offset, done));
   });
@@ -204,7 +204,7 @@ function truncateFiles(state: LogState, segment: Segment, offset: number, done: 
   inOrder(
     [
       (next) => state.disk.truncate(segment.file, segment.sizeBytes, next),
-      // Retention may begin a new segment before anything is written to this one.
+      // Sync now, because retention may roll a new segment before this one is written to again.
       (next) => state.disk.sync(segment.file, next),
       (next) =>
         findEntry(

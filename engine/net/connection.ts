@@ -20,7 +20,7 @@ export interface RequestHandler {
   sending(exchange: Exchange): void;
   /** The total weight of in-flight requests has decreased by this amount. */
   onWeightReduced(by: number): void;
-  /** The heap taken by unread responses has grown by this much; it may be negative. */
+  /** Reports a positive or negative change in the heap used by unread responses. */
   onUnreadResponse(byBytes: number): void;
   /** `isRefused` means that this side closed the connection because the peer misbehaved. */
   closed(connection: Connection, reason: string, isRefused: boolean): void;
@@ -61,7 +61,7 @@ export class Connection implements TransportEvents {
   private isHeld = false;
   private isMuted = false;
   private isDraining = false;
-  /** Since when the oldest complete frame has waited to start; -1 if none does. */
+  /** When the oldest complete frame began waiting to start; -1 if no frame is waiting. */
   private waitingSinceMs = -1;
   /** The unsent bytes when `isSending` was last called. */
   private unsentBefore = 0;
@@ -107,7 +107,7 @@ export class Connection implements TransportEvents {
     return this.transport.heldMemory?.() ?? (isPeersTurn && buffer.block !== undefined ? buffer.frameCount : undefined);
   }
 
-  /** Whether the peer has read a part of a response since the last call: however slowly it reads, it is not idle. */
+  /** Whether the peer has read any response bytes since the last call. A slow reader does not count as idle. */
   isSending(nowMs: number): boolean {
     const unsentBytes = this.transport.unsentBytes();
     const isSending = unsentBytes < this.unsentBefore;
@@ -147,7 +147,7 @@ export class Connection implements TransportEvents {
     return !this.isPeerDone && this.buffer.available <= connectionMoveLimits.carriedBytes;
   }
 
-  /** Until `stopDraining`, nothing is read and no request starts whenever the connection may move. */
+  /** Until `stopDraining`, pauses reads and new requests whenever the connection is eligible to move. */
   drain(): void {
     this.isDraining = true;
     this.proceed();

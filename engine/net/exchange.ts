@@ -55,7 +55,7 @@ export class Exchange {
     return this.connection.isClosed;
   }
 
-  /** Releases the request's bytes. A request without a response yet counts as waiting from then on. */
+  /** Releases the request's bytes. If it has no response yet, the request counts as waiting from then on. */
   releaseRequest(): void {
     if (this.block === undefined) return;
     this.block.release();
@@ -65,8 +65,8 @@ export class Exchange {
   }
 
   /**
-   * Responds with `parts`. A part with a release at the same index must not change until that is called: once, when the
-   * part is sent or the connection is gone. Without parts nothing is sent, as for acks=0.
+   * Responds with `parts`. A part must not change until the release callback at its index, if any, is called. That
+   * happens once, when the part is sent or the connection closes. With no parts, as for acks=0, nothing is sent.
    */
   respond(parts: readonly Sendable[], releases?: Releases): void {
     this.finish();

@@ -80,8 +80,8 @@ export class IngressBuffer {
   }
 
   /**
-   * The end of a large frame also ends the read: later bytes would have to be copied when the block is full. Before a
-   * frame has begun, it is expected to be as large as the last ones.
+   * A read stops at the end of a large frame, since later bytes would have to be copied once the block is full. Until a
+   * frame's size is known, it is assumed to equal the largest so far.
    */
   private receiveEnd(): number {
     const { end } = this.block!;
@@ -131,15 +131,14 @@ export class IngressBuffer {
     if (blocked) return false;
     // A slow stream keeps using the shared buffer, so its block grows only by the bytes received.
     if (length < memory.landingBytes / 2 && this.block!.size < limits.firstChunkBytes) return true;
-    // A peer that sends little at a time holds little memory: its bytes are copied to a larger chunk when they outgrow
-    // theirs.
+    // A peer that sends small amounts keeps a small chunk. Its bytes move to a larger one only when they no longer fit.
     const little = memory.landingBytes / 4;
     if (length < little && this.available < little) return true;
     if (this.available + this.memory.landingBytes <= this.block!.size && length < memory.landingBytes) return true;
     this.growChunkSize(this.earnedBytes * 4);
     const { largestChunkBytes } = memory;
     const wanted = Math.max(Math.min(this.earnedBytes, largestChunkBytes), this.available * 2);
-    // If a chunk has room for the frame and another read, it stays in the arena; otherwise it goes to the heap.
+    // The frame stays in the arena if a chunk can hold it plus another read; otherwise it moves to the heap.
     const fits = this.available + limits.smallestLandingBytes <= largestChunkBytes;
     this.receivesIntoBlock = this.moveTo(fits ? Math.min(wanted, largestChunkBytes) : wanted, false);
     return this.receivesIntoBlock;

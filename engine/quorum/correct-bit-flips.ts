@@ -23,7 +23,7 @@ import { isIntactQuorumState, quorumStateFileName, readQuorumState } from './quo
 import { MetadataCorruptError } from './raft-records.ts';
 import { metadataLogDirectory } from './raft-startup.ts';
 
-/** In a larger batch, other damage would look like one flipped bit more often than once in 8192 times. */
+/** Above this batch size, the chance of mistaking other damage for one flipped bit exceeds 1 in 8192. */
 const maxCorrectedBytes = 64 * 1024;
 const maxQuorumStateBytes = 1024;
 const sectorBytes = 512;

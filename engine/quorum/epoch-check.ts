@@ -55,7 +55,8 @@ export class EpochCheck {
       const maxEpoch = following === undefined ? currentEpoch : Math.max(...this.candidates(following)) - 1;
       const candidates = this.candidates(runs);
       const inOrder = candidates.filter((each) => previousEpoch < each && each <= maxEpoch);
-      // A lone batch wins a tie, because the checkpoint is stale between a truncation and the next flush.
+      // In a tie between a single batch and the checkpoint, the batch wins, because the checkpoint is stale between a
+      // truncation and the next flush.
       const epoch = inOrder[0] ?? candidates[0];
       const wrong = runs.filter((run) => run.epoch !== epoch);
       const isUndecided = runs.length > 1 && candidates.length > 1 && inOrder.length !== 1;

@@ -48,7 +48,7 @@ export type KraftStorageErrorReason =
   | 'same-directory'
   /** A registered directory is missing, and another has no meta.properties. */
   | 'missing-directory'
-  /** A metadata log lies in a directory that is not the metadata directory. */
+  /** A metadata log was found outside the metadata directory. */
   | 'misplaced-metadata-log';
 
 /** A storage problem that prevents startup. The message is one line for the user. */

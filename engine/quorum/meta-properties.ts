@@ -19,7 +19,7 @@ export class MetaPropertiesError extends Error {
   override readonly name = 'MetaPropertiesError';
 }
 
-/** A longer file has been edited. */
+/** A file longer than this must have been edited by hand. */
 const maxWrittenBytes = 512;
 
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];

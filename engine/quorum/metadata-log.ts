@@ -27,7 +27,7 @@ export interface MetadataLog {
   readonly nodeId: NodeId;
   /** True between `becameLeader` and `resigned`. `append` accepts records only then. */
   isLeader(): boolean;
-  /** The leader as far as this node knows, -1 for none. */
+  /** The leader known to this node, or -1. */
   leaderId(): NodeId;
   /** The quorum's current epoch, whichever node leads it. */
   epoch(): LeaderEpoch;
@@ -79,7 +79,9 @@ export interface MetadataLog {
 export interface MetadataListener {
   /** One record. Within a snapshot `offset` is the last offset that the snapshot contains. */
   replay(record: MetadataRecord, offset: Offset, epoch: LeaderEpoch): void;
-  /** Records below `highWatermark` are committed. `lastEpoch`, `lastTimestampMs`: those of the last batch below it. */
+  /**
+   * Records below `highWatermark` are committed. `lastEpoch` and `lastTimestampMs` describe the last committed batch.
+   */
   committed(highWatermark: Offset, lastEpoch: LeaderEpoch, lastTimestampMs: TimestampMs): void;
   /** Forget all state: the records until `endSnapshot` are the whole new state. They may come over several turns. */
   beginSnapshot(id: SnapshotId): void;

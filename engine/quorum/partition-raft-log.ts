@@ -96,13 +96,13 @@ class PartitionRaftLog implements RaftLog {
   }
 
   append(bytes: Uint8Array): void {
-    // A failed write has moved the log's end back: this batch would not continue the log.
+    // A failed write has moved the log end offset back, so this batch would leave a gap.
     if (this.#failure !== null) throw this.#failure;
     if (this.#isTruncating) {
       this.#projectedEnd = { offset: batchNextOffset(bytes, 0), epoch: batchPartitionLeaderEpoch(bytes, 0) };
     }
     this.#inTurn(() => {
-      // A failed truncation left the log's end where it was: no batch can continue the log.
+      // After a failed truncation the log end offset is unchanged, so the batch's offsets would not match it.
       if (this.#failure !== null) return;
       this.#log.stage(bytes, 0, bytes.length);
       this.#log.submit((error) => {
@@ -167,7 +167,7 @@ class PartitionRaftLog implements RaftLog {
       const offset = batchBaseOffset(bytes, walk.at);
       const found = batchPartitionLeaderEpoch(bytes, walk.at);
       const written = this.#log.epochForOffset(offset);
-      // The log's start may have passed the batch during the read: its epoch is forgotten then.
+      // The epoch is unknown if the log start offset passed the batch during the read.
       if (written >= 0 && found !== written) {
         const what = `the metadata log is corrupt at offset ${offset}: a batch of epoch ${written} has epoch ${found}`;
         return new LogError('corrupt', what);
@@ -222,8 +222,8 @@ class PartitionRaftLog implements RaftLog {
 
   startAt(offset: Offset, done: RaftLogDone): void {
     this.#inTurn(() => {
-      // Segments are deleted only below the high watermark, which this log uses for nothing else; the end of a snapshot
-      // is committed.
+      // Retention deletes segments only below the high watermark, which this log uses for nothing else. Raising it is
+      // safe, because a snapshot contains only committed records.
       this.#log.setHighWatermark(offset);
       this.#log.deleteRecordsBefore(offset);
       this.#log.applyRetention(this.#clock.wallMs(), (error) => done(error));

@@ -32,7 +32,7 @@ export interface DeliveryOptions {
   readonly checksum: Checksum;
   readonly snapshots: SnapshotStore;
   readonly failed: (error: unknown) => void;
-  /** Runs an action after the events that are waiting now, unless the log is closed by then. */
+  /** Defers an action until after the pending events. It is skipped if the log is closed by then. */
   readonly later: (run: () => void) => void;
 }
 
@@ -131,7 +131,7 @@ export class RaftDelivery {
     this.#pump();
   }
 
-  /** The leader has written a batch: the listeners see it before any other node. */
+  /** Replays a batch that the leader has just written, so its listeners see it before any other node does. */
   written(bytes: Uint8Array, records: readonly MetadataRecord[]): void {
     const baseOffset = batchBaseOffset(bytes, 0);
     assert(baseOffset === this.replayed, 'the leader writes where its listeners are');

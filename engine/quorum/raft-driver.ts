@@ -166,7 +166,7 @@ export class RaftDriver implements MetadataLog {
     this.#drain();
   }
 
-  // For code that writes to the log
+  // The writer's interface
 
   isLeader(): boolean {
     return !this.#closed && this.#delivery.leads !== null;

@@ -3,7 +3,10 @@ import type { RaftLog } from './raft-log.ts';
 
 interface FlusherOptions {
   readonly log: RaftLog;
-  /** False while the quorum state is being written: nothing in an epoch counts before the epoch is durable. */
+  /**
+   * False while the quorum state is being written, since an epoch's records must not count as durable before the epoch
+   * is.
+   */
   mayFlush(): boolean;
   /** All records below `offset` are durable. */
   flushed(offset: Offset): void;
@@ -29,7 +32,7 @@ export class RaftFlusher {
     this.flushedTo = Math.min(this.flushedTo, offset);
   }
 
-  /** Until `snapshotInstalled`, the log ends where the snapshot does, which Raft does not know yet. */
+  /** Until `snapshotInstalled`, Raft does not know that the log has been reset to the end of the snapshot. */
   installingSnapshot(): void {
     this.isInstalling = true;
   }

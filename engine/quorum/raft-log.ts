@@ -8,7 +8,7 @@ export type RaftLogDone = (error: Error | null) => void;
 export interface RaftLog {
   /** The first offset that the log still holds. */
   startOffset(): Offset;
-  /** The next offset and the epoch of the last record, 0 if there was none. Moves with `append` and `truncate`. */
+  /** The log end offset and the epoch of the last record, or 0 without one. `append` and `truncate` update it. */
   end(): OffsetAndEpoch;
   /** The end of the largest epoch not above `epoch`; null if the log knows none. */
   endOfEpoch(epoch: LeaderEpoch): OffsetAndEpoch | null;
@@ -18,8 +18,8 @@ export interface RaftLog {
   /** Makes all earlier appends durable. */
   flush(done: RaftLogDone): void;
   /**
-   * Reads whole batches, beginning with the one that contains `from`. They have at most `maxBytes`, unless the first
-   * alone is larger, and none ends beyond `upTo`.
+   * Reads whole batches, from the one that contains `from` up to `upTo`. The result exceeds `maxBytes` only if the
+   * first batch alone does.
    */
   read(from: Offset, upTo: Offset, maxBytes: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
   /** Removes the batches at and above `offset`. */

@@ -5,8 +5,8 @@ import type { Partition } from './partition.ts';
 import type { ShardReplicas } from './shard-replicas.ts';
 
 /**
- * AlterReplicaLogDirs (KIP-113). Returns an error code; 0 if the move continues by itself, even after a restart. If the
- * log does not exist yet, the directory is remembered for it.
+ * Handles AlterReplicaLogDirs (KIP-113) and responds with an error code. 0 means that the move will proceed on its own,
+ * even across a restart. If the log does not exist yet, the requested directory is remembered for it.
  */
 export function alterLogDirectory(
   replicas: ShardReplicas,

@@ -31,9 +31,9 @@ export interface AppendTarget {
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
   /**
-   * Since when this object has seen every transaction marker being written, on the clock that all threads share. The
-   * times of earlier markers are unknown, because another leader wrote them, or because the partition has been closed
-   * since. It is 0 if there can be no such markers.
+   * The time, on the clock that all threads share, since which this object has observed every transaction marker.
+   * Earlier markers have no known write time, because another leader wrote them or the partition was closed since. 0 if
+   * there can be no such markers.
    */
   readonly markersKnownSinceMs: number;
   readonly validation: ValidationConfig;
@@ -55,15 +55,14 @@ type Rejection = Pick<CompletedBatch, 'errorCode' | 'errorMessage' | 'recordErro
 const result = new ValidationResult();
 
 /**
- * The bytes that this thread has inflated since its last `submit`. They are limited, so that one request with many
- * batches does not hold up a turn.
+ * The bytes that this thread has decompressed since its last `submit`. They are capped, so that a request with many
+ * batches cannot stall a turn.
  */
 let inflatedBytes = 0;
 
 /**
- * The batches of one partition that are being appended, in arrival order. While the first is processed in the
- * background (its records are inflated, recompressed or compared with schemas), the others wait; other partitions
- * continue.
+ * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
+ * schema-validated in the background, the rest wait. Other partitions are unaffected.
  */
 export class AppendQueue {
   private readonly target: AppendTarget;
@@ -72,7 +71,7 @@ export class AppendQueue {
   readonly refusedProducers: RefusedProducers;
   private schemaWait: SchemaWait | undefined;
   private isOffloaded = false;
-  /** By what factor the last compressed batch inflated. It predicts which batches are too large for the shard. */
+  /** The compression ratio of the last compressed batch, used to predict which batches are too large for the shard. */
   private inflationRatio = 1;
   private staged: Append[] = [];
   /**
@@ -86,7 +85,7 @@ export class AppendQueue {
     this.refusedProducers = new RefusedProducers(host.clock);
   }
 
-  /** Whether no batch is being processed, waits, or is staged and not yet handed to the log. */
+  /** Whether no batch is offloaded, queued or staged. */
   get isIdle(): boolean {
     return !this.isOffloaded && this.waiting.length === 0 && this.staged.length === 0;
   }
@@ -106,7 +105,7 @@ export class AppendQueue {
     }
   }
 
-  /** Writes everything that was staged in this turn with one gathered write. */
+  /** Writes the batches staged in this turn with one vectored write. */
   submit(): void {
     inflatedBytes = 0;
     const appends = this.staged;
@@ -137,7 +136,7 @@ export class AppendQueue {
     else this.offload(append, nowMs);
   }
 
-  /** A check that throws has changed nothing: only its batch fails, and the shard continues. */
+  /** Validation has no side effects, so if it throws, only this batch fails and the shard continues. */
   private validate({ bytes, from, length }: Append, nowMs: number): ValidationStatus {
     const { validation } = this.target;
     const { checksum, compression, recordWalk, logger } = this.host;
@@ -154,7 +153,7 @@ export class AppendQueue {
     }
   }
 
-  /** A batch that will need the background pool anyway would be inflated twice. */
+  /** A batch that needs the background pool anyway would be decompressed twice. */
   private shouldInflateHere(): boolean {
     const { validation } = this.target;
     if (!keepsCodec(validation, result.codec) || validation.schemas?.ofPayloads === true) return false;

@@ -34,7 +34,7 @@ function flushAndCloseLog(partition: Partition, closed: (failed: boolean) => voi
 
 /** Logs the error, and takes the directory offline if nothing in it can be relied on. */
 export function logFailed(partition: Partition, disk: Disk | undefined, error: Error, message: string): void {
-  // An offline directory has already been logged.
+  // If the directory is offline, its failure has already been logged.
   if (disk?.isOnline() === true) partition.host.logger.error({ err: error, partition: partition.name }, message);
   if (error instanceof DiskError && fatalCodes.includes(error.code)) disk?.fail(`${partition.name}: ${error.message}`);
 }

@@ -104,7 +104,7 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
   return walk.stopped === 'end' ? null : `the bytes after offset ${nextOffset - 1} are not a complete batch`;
 }
 
-/** Compressed records are not inflated: a broker has checked them, and the CRC shows that they have not changed. */
+/** Compressed records are not decompressed: a broker has validated them, and the CRC shows that they are unchanged. */
 function recordFault(bytes: Uint8Array, at: number): string | null {
   const count = view.batchRecordCount(bytes, at);
   if (count < 0 || count > view.batchLastOffsetDelta(bytes, at) + 1) return 'record count';

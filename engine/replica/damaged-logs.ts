@@ -153,7 +153,7 @@ export class DamagedLogs {
       const empty = { logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0, sizeBytes: 0 };
       metadata.runtime.open(row, { ...empty, logDirectory: partition.logDirectory });
       metadata.runtime.setCleanedOffset(row, 0);
-      // Records below the old recovery point would not be verified after a crash.
+      // Checkpoint now, or new records below the old recovery point would not be verified after a crash.
       return host.writeCheckpoints('all', done);
     });
   }

@@ -8,7 +8,9 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import type { Append } from './append.ts';
 import type { Partition } from './partition.ts';
 
-/** The share of the reserve for internal topics. It exceeds the half that other followers may have used up. */
+/**
+ * The fraction of the reserve that internal topics may use. It exceeds the half that followers of other topics may use.
+ */
 const internalShare = 3 / 4;
 
 /** Coordinators may use the whole reserve. Deliveries of delayed records may not, because they copy producers' data. */
@@ -25,7 +27,8 @@ export function diskRejectsBytes({ disk, leadership, identity }: Partition, byte
   if (health === undefined) return false;
   if (health.areWritesHung && leadership !== null && leadership.isr.length > 1) return true;
   if (!health.isFull && health.fits(bytes)) return false;
-  // Brokers write some topics as clients. A tiered segment is deleted from disk only after its upload is recorded there.
+  // Exempt the topics that brokers produce to. A tiered segment is deleted from disk only once its upload is recorded
+  // in one.
   return !(isBrokersTopic(identity.topic) && health.fits(bytes, internalShare));
 }
 
@@ -48,7 +51,7 @@ export function followerLacksRoom({ disk, identity }: Partition, isInIsr: boolea
   const health = disk?.health;
   if (health === undefined) return false;
   if (health.fits(bytes) && (isInIsr || !health.isFull)) return false;
-  // Internal topics always continue in the ISR, and may use most of the reserve to rejoin it.
+  // Followers of internal topics keep replicating while in the ISR, and may use most of the reserve to rejoin it.
   return !isBrokersTopic(identity.topic) || !(isInIsr || health.fits(bytes, internalShare));
 }
 

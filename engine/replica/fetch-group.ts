@@ -11,7 +11,7 @@ import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
 import { type FileSender, PartitionReads } from './partition-read.ts';
 
-/** The limit of the sum over all partitions, which threads exchange in one word. No fetch waits for more. */
+/** Caps the total readable bytes, which threads exchange in one int32. No fetch waits for more. */
 const maxReadable = 0x7fff_ffff;
 
 /** Finds the partitions of this thread. */
@@ -185,7 +185,8 @@ export class FetchGroup {
       const at = this.at(index);
       const partition = this.partitions[index];
       if (partition === undefined || this.words[at + fetchEntry.readable] === 0) continue;
-      // Producers wait for a follower's response, whose size the cluster's own configuration limits.
+      // Reads for followers do not yield: producers are waiting for them, and the cluster's configuration bounds their
+      // size.
       if (this.reads.takenBytes >= yieldAtBytes && !this.isFromFollower) {
         this.memory.copyLater(this.readFrom.bind(this, index, finished));
         return;

@@ -42,8 +42,8 @@ export class FollowedEntry {
 }
 
 /**
- * The partitions of one fetcher. Invariant: an entry that is not marked as changed either backs off outside the session,
- * or is in the session at its current position. A request therefore looks only at the changed entries.
+ * The partitions of one fetcher. Invariant: an unchanged entry is either backing off outside the session, or in the
+ * session at its current position. Building a request therefore visits only the changed entries.
  */
 export class FetcherPartitions {
   private readonly entries = new Map<PartitionRow, FollowedEntry>();

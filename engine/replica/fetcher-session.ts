@@ -68,7 +68,8 @@ export class FetcherSession {
       const position = log.position();
       if (entry.sent !== undefined && isSame(entry.sent, position)) continue;
       entry.sent = position;
-      // The next replicas are opened only after the leader's first response, even if it has no records.
+      // Do not wait for records, because further replicas are opened only after the leader's first response for this
+      // one.
       if (entry.isNew) maxWaitMs = 0;
       entry.isNew = false;
       partitionsOf(topics, topicId).push({

@@ -53,7 +53,9 @@ export interface FetcherOptions {
   readonly quota: ReplicationQuota;
 }
 
-/** An interruption forces a full fetch, so it requires at least one change per this many partitions. */
+/**
+ * An interruption forces a full fetch, so it is worthwhile only if at least one in this many partitions has changed.
+ */
 const partitionsPerInterruptingChange = 64;
 
 /** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
@@ -119,7 +121,7 @@ export class Fetcher {
     this.pump();
   }
 
-  /** Connects a fetcher without partitions, and keeps the leader from closing the connection as idle. */
+  /** Keeps a fetcher connected while it has no partitions, so that the leader does not close the connection as idle. */
   keepAlive(): void {
     const nowMs = this.options.clock.monotonicMs();
     if (this.partitions.size > 0 || this.inFlight !== 'nothing' || nowMs < this.nextKeepAliveMs) return;

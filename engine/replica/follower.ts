@@ -215,7 +215,8 @@ export class FollowedPartition implements FollowedLog {
     while (walk.next()) {
       const { at, sizeBytes } = walk;
       if (!isValidBatch(log, this.checksum, records, at)) return false;
-      // The next response begins with this batch, so it has room for the following one.
+      // Leave the batch for the next response, which starts with it and so has room for the batch that confirms its
+      // offset.
       if (at > 0 && isUnconfirmed(log, records, at)) return true;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
       const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;

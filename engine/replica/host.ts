@@ -43,8 +43,8 @@ export interface ReplicationQuota {
 /** Work on single batches that would hold up a shard. It is done in the background pool. */
 export interface BatchJobs {
   /**
-   * Inflates and checks a batch, compares it with its schemas if the topic requires that, and recompresses it if the
-   * topic uses another codec. `expectedBytes` estimates its inflated size.
+   * Decompresses and validates a batch, checks its schemas if the topic requires that, and recompresses it if the topic
+   * uses another codec. `expectedBytes` estimates its decompressed size.
    */
   checkBatch(
     batch: Uint8Array,
@@ -92,7 +92,7 @@ export interface ReplicationHost {
    * Counts a log that has lost records, a refused truncation of committed records, or a corrupt batch from a leader.
    */
   countLoss(what: 'damagedLogs' | 'refusedTruncations' | 'corruptReplicaFetches'): void;
-  /** For messages that thousands of partitions may log at once. */
+  /** A logger for messages that thousands of partitions may emit at once. */
   readonly lines: PartitionLines;
 }
 

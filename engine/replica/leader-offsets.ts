@@ -49,7 +49,7 @@ export function leaderOffsetsRequest(
     const read = (response: Uint8Array) => readEpochEnds(response, byName);
     return { key: apiKey.OffsetForLeaderEpoch, version: epochEndVersion, body: writer.toBytes(), read };
   }
-  // Older leaders do not have the later version, and it is needed only for this request.
+  // Only this lookup needs version 11, which older leaders do not support.
   const version = what === 'needsTierEnd' ? 11 : 9;
   const topics = byTopic.map(([name, some]) => ({
     name,

@@ -215,9 +215,8 @@ export class Leadership {
   }
 
   /**
-   * The highest offset up to which all in-sync replicas have the log, including those that may be in sync or are about
-   * to join. Returns `current` if that is less, or while too few replicas are in sync to make records visible
-   * (KIP-966).
+   * The lowest log end offset among the replicas that are in sync, may be in sync, or are about to join the ISR. Never
+   * goes below `current`, and stays at `current` while the ISR is below its minimum size (KIP-966).
    */
   highWatermark(endOffset: number, current: number, minInsyncReplicas: number, nowMs: number): number {
     if (this.isr.length < this.effectiveMinIsr(minInsyncReplicas)) return current;

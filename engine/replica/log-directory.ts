@@ -10,8 +10,8 @@ export interface LogDirectory {
 }
 
 /**
- * Used instead of a log directory's index when a directory that may hold the log was offline during the search for
- * logs. The log is not created again elsewhere, because its records would seem to be lost.
+ * Stands in for a log directory's index if a directory that may hold the log was offline when logs were located. The
+ * log is not recreated elsewhere, because its records would appear lost.
  */
 export const lostDirectory = -2;
 

@@ -139,7 +139,7 @@ export class LogMove implements MovingLog {
     else this.settle(0, done);
   }
 
-  /** Empties the future log. If records lie in the tier, it takes over their epochs and producers. */
+  /** Empties the future log. If there are tiered records, it inherits their leader epochs and producer state. */
   private resetFutureLog(done: StepDone): void {
     const { future } = this;
     const { log } = this.partition;

@@ -173,8 +173,8 @@ export class PartitionReplication {
   /** The batches are in the log. `offlineCode` is 0 unless the partition has gone offline meanwhile. */
   written(appends: readonly Append[], offlineCode: number): void {
     if (this.currentRole !== 'leader') {
-      // Leadership was lost meanwhile, so the new leader decides whether the batches survive. With a single replica,
-      // they do.
+      // Leadership was lost meanwhile, so the new leader decides whether the batches survive. A sole replica keeps
+      // them.
       for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
       if (this.isAlone) this.advanceHighWatermark();
       else this.partition.logChanged('end');

@@ -5,7 +5,7 @@ export const usedByReplicasMs = -Number.MAX_VALUE;
 export class PartitionUsage {
   /** The last request for the partition. */
   lastUsedMs = Number.NEGATIVE_INFINITY;
-  /** Since when maintenance has kept the partition open for producers that may retry unacknowledged batches. */
+  /** When maintenance began keeping the partition open for producers that may retry unacknowledged batches. */
   keptSinceMs = Number.NEGATIVE_INFINITY;
 
   /** False while only maintenance has opened the partition. */

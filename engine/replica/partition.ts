@@ -188,7 +188,7 @@ export class Partition implements AppendTarget {
     return this.role === 'follower' || this.leadership !== null;
   }
 
-  /** Records cannot be deleted from the start of a topic that is only compacted, or mirrored. */
+  /** DeleteRecords is not allowed on a compact-only or mirrored topic. */
   get mayDeleteRecords(): boolean {
     const { log, mirror } = this.settings;
     return mirror === undefined && (log.cleanupDelete || !log.cleanupCompact);
@@ -323,7 +323,7 @@ export class Partition implements AppendTarget {
     const { leadership } = this;
     if (leadership === null || append.acks !== -1) return 0;
     const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
-    // After a restart, followers queue to rejoin their ISRs. Those that a producer waits for go first.
+    // After a restart, followers queue to rejoin their ISRs. Waking the partition gives its followers priority.
     if (!isEnough) this.sleepState.wake();
     return isEnough ? 0 : errorCode.NOT_ENOUGH_REPLICAS;
   }
@@ -414,7 +414,7 @@ export class Partition implements AppendTarget {
     this.wakeWaiters();
   }
 
-  /** A follower writes or truncates: until `replicationEnded` nothing else changes the log. */
+  /** Called when a follower starts a write or truncation. Nothing else changes the log until `replicationEnded`. */
   replicationBegan(): void {
     assert(this.role === 'follower', 'partition: only a follower replicates');
     this.gate.replicationBegan();
@@ -439,7 +439,7 @@ export class Partition implements AppendTarget {
     this.hasLostRecords = true;
   }
 
-  /** A move to another directory begins, or ends with null. */
+  /** Sets the log directory move in progress; null when it ends. */
   setMove(move: MovingLog | null): void {
     this.futureLog = move;
   }

@@ -12,8 +12,8 @@ import { identityOf } from './partition-identity.ts';
 import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
 
 /**
- * - busy: something is in flight that ends soon.
- * - replicating: requests wait for followers.
+ * - busy: a short operation is in flight.
+ * - replicating: requests are waiting for followers.
  * - pinned: the replica has state that cannot leave its shard.
  */
 export type Readiness = 'ready' | 'busy' | 'replicating' | 'pinned';

@@ -12,7 +12,7 @@ import { hasBatchHeader, isIntactStoredBatch, isOldBatch, StoredHeader } from '.
 
 const header = new StoredHeader();
 
-/** Whether the batch, which is complete in `bytes`, is intact, follows `log` and agrees with the next one. */
+/** Whether a complete batch in `bytes` is intact, and its offsets are consistent with `log` and with the next batch. */
 export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8Array, at: number): boolean {
   if (!isIntactStoredBatch(bytes, at, checksum)) return false;
   if (isContradicted(bytes, at, log.nextOffset, log.epochForOffset(log.nextOffset - 1))) return false;
@@ -23,7 +23,7 @@ export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
   );
 }
 
-/** Whether the batch follows a gap, and `bytes` end before the header that could contradict its base offset. */
+/** Whether the batch follows a gap, and `bytes` lacks the next header, which is needed to confirm its base offset. */
 export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
   if (isOldBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return false;
   return !hasBatchHeader(bytes, at + batchSizeBytes(bytes, at), bytes.length);

@@ -238,8 +238,8 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /**
-   * A published image changed the leader or the replicas, as in an election or a reassignment. A partition without an
-   * object sees that when the object is created. `isInitialCheck`: the thread has just started.
+   * Applies a change of leader or replicas from a published image. A partition that is not instantiated picks the
+   * change up when it is. `isInitialCheck` means that the thread has just started.
    */
   update(row: PartitionRow, isInitialCheck = false): void {
     this.moves.imageChanged(row);
@@ -248,7 +248,7 @@ export class ShardReplicas implements PartitionSource {
     const known = this.partitions.get(row);
     const partition = known ?? (this.isWanted(row, isInitialCheck) ? this.openForReplicas(row) : undefined);
     if (partition === undefined) return;
-    // Read all at once, because the row may already be written for the next image.
+    // Read the fields together, because the row may already be changing for the next image.
     const term = this.options.metadata.partitions.leaderAndIsrOf(row);
     const staysAsleep = known !== undefined && !isInitialCheck && this.sleepManager?.followers.staysAsleep(known, term);
     if (staysAsleep === true) partition.follow(term.leaderEpoch);
@@ -333,7 +333,7 @@ export class ShardReplicas implements PartitionSource {
     this.closeLog(partition, done);
   }
 
-  /** Drops the object of a partition that is not in use, and flushes and closes its log. False: it is in use. */
+  /** Drops an idle partition's object, and flushes and closes its log. Returns false if the partition is in use. */
   dropIdle(partition: Partition, done: () => void): boolean {
     const { row } = partition.identity;
     if (this.partitions.get(row) !== partition || !partition.isIdle || this.isClosing) return false;

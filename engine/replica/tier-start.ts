@@ -1,6 +1,6 @@
 /**
- * A follower whose next record lies only in the tier does not replicate it. It asks its leader where to begin, and
- * takes epochs and producers from the segment before that (KIP-405, KIP-1023).
+ * A follower does not replicate records that exist only in tiered storage. It asks its leader where to begin, and takes
+ * the leader epochs and producer state from the preceding segment (KIP-405, KIP-1023).
  */
 import type { FollowedEntry } from './fetcher-partitions.ts';
 import type { LeaderOffset } from './leader-offsets.ts';
@@ -32,7 +32,7 @@ export function onTierOffset(entry: FollowedEntry, told: LeaderOffset): number |
     start.offset = told.offset;
     start.epoch = told.leaderEpoch;
     if (start.epoch <= 0) return start.epoch;
-    // The epoch may begin exactly there.
+    // The epoch may begin at exactly this offset, so the previous record's epoch must be requested.
     entry.state = 'needsEpoch';
   }
   return null;

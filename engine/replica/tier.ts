@@ -10,8 +10,8 @@ import { hideWaiting } from './delays/hide-waiting.ts';
 import type { Partition } from './partition.ts';
 
 /**
- * All batches between two offsets, checked and in memory. Compaction may have left none. The bytes must be copied at
- * once, because their memory is used again.
+ * The verified batches between two offsets, which may be none after compaction. The bytes must be copied immediately,
+ * because their memory is reused.
  */
 export interface TierPage {
   readonly from: number;
@@ -22,7 +22,7 @@ export interface TierPage {
   readonly aborted: readonly AbortedTransaction[] | null;
 }
 
-/** A number instead of a result is an error code. */
+/** Where a method yields a number instead of its result, the number is an error code. */
 export interface ReplicaTier {
   /**
    * The page with this committed offset. Null if it is being read; the partition's waiters are notified when there is a

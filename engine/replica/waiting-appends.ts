@@ -9,7 +9,7 @@ export class WaitingAppends {
   private head = 0;
   private timer: Timer | undefined;
   /**
-   * When the timer fires: not later than the first deadline. Batches that complete in time leave the timer as it is.
+   * When the timer fires, which is no later than the earliest deadline. It is not rescheduled when a batch completes.
    */
   private dueMs = Number.POSITIVE_INFINITY;
 

@@ -14,9 +14,8 @@ interface WaitingDeletion {
 }
 
 /**
- * DeleteRecords requests that wait until no live replica of the partition has a record below their offset (KIP-107).
- * The condition is checked when a follower fetches, and also now and then, because brokers may die and future logs
- * count too.
+ * DeleteRecords requests that wait until no live replica has a record below their offset (KIP-107). The condition is
+ * checked on each follower fetch, and also periodically, because brokers may die and future logs count too.
  */
 export class WaitingDeletions {
   private readonly clock: Clock;

@@ -34,7 +34,7 @@ interface Peer {
 const responseBytes = 16 * 1024 * 1024;
 const requestTimeoutMs = 30_000;
 
-/** Requests of this shard to other brokers, over one connection to each. */
+/** Sends this shard's requests to other brokers, over one connection per broker. */
 export class BrokerCalls {
   private readonly options: BrokerCallsOptions;
   private readonly peers = new Map<NodeId, Peer>();

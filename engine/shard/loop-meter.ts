@@ -12,7 +12,7 @@ export class LoopMeter {
     const idleMs = times.idleMs - (last?.idleMs ?? 0);
     metrics.add('busyMs', busyMs);
     metrics.add('idleMs', idleMs);
-    // The first interval covers the start of the thread.
+    // The first interval includes the thread's startup, so it is reported as no load.
     pulse.publishLoad(last === undefined ? 0 : (times.cpuMs - last.cpuMs) / Math.max(1, busyMs + idleMs));
     this.last = times;
   }

@@ -36,8 +36,8 @@ export class ShardAccess {
 }
 
 /**
- * How long the next connection has to wait (`max.connection.creation.rate`). The node's shards share the memory. After
- * a pause, connections may use the rate of the last `savedMs` at once.
+ * Returns a function that computes the next connection's delay under `max.connection.creation.rate`. The limit is
+ * shared by all shards. Up to `savedMs` of unused rate accumulates, which allows a burst.
  */
 function connectionDelays(
   config: ShardConfig,

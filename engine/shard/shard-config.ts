@@ -33,7 +33,7 @@ const codecOf: Readonly<Record<TopicConfig['compressionType'], number | null>> =
  */
 export class ShardConfig {
   readonly fixed: BrokerConfig;
-  /** Only a budget that the operator has set may refuse producers. */
+  /** Producers are rejected only under a budget that the operator has set explicitly. */
   readonly isProducerBudgetSet: boolean;
   effective: EffectiveBrokerConfig;
   readonly listeners = new ListenerSettingsCache(() => this.effective);
@@ -115,7 +115,7 @@ export class ShardConfig {
     const known = this.settings.get(row);
     if (known !== undefined && known.generation === generation) return known.settings;
     const overrides = this.decode(bytes);
-    // Retention would delete the records of segments that are still needed. Brokers trim this topic themselves.
+    // Retention on the remote log metadata topic would delete records of live segments. Brokers trim it themselves.
     const name = this.topics.nameOf(row);
     const settings = this.derive(
       name === remoteMetadataTopic ? new Map([...overrides, ...noRetention]) : overrides,

@@ -81,7 +81,7 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   resourceConfigs.apply(delta.resourceConfigs, delta.full);
   parts.credentials.apply(delta.credentials, delta.full);
   for (const topicRow of delta.topicConfigs) config.forgetTopic(topicRow);
-  // The controller has skipped the IDs of copied producers, but an earlier block may include some of them.
+  // The controller skips the producer IDs in copied records, but a block allocated earlier may still include some.
   if (delta.topicConfigs.some((row) => config.isCopy(row))) parts.producerIds?.discard();
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);

@@ -32,7 +32,8 @@ export function planFailure(matcher: Matcher, request: Fields, code: number): Fa
   if (shape === undefined) return { serve: null, complete: () => ({ errorCode: code }) };
   const { kept, failed } = split(matcher, shape, request, code);
   const complete = (response: Fields): Fields => replacePartitions(matcher, shape, response, failed);
-  // A fetch session must see the request as the client sent it, and this Produce error says that the batch is in the log.
+  // Serve the whole request: a fetch session must see it unchanged, and this Produce error implies that the batch was
+  // appended.
   if (api === 'Fetch' || (api === 'Produce' && code === errorCodes.NOT_ENOUGH_REPLICAS_AFTER_APPEND))
     return { serve: 'all', complete };
   // The partition itself rejects the batch, so that it holds back the producer's later batches until the retry.
@@ -71,7 +72,7 @@ function split(matcher: Matcher, shape: ItemizedShape, request: Fields, code: nu
   return { kept, failed };
 }
 
-/** The APIs have several names for the same field, and each encoder takes its own. */
+/** The APIs use different names for the same field, so all are set and each encoder picks its own. */
 function identityOf(item: Item): Fields {
   if (typeof item === 'string') return { name: item, groupId: item };
   const { name, topic, topicId, resourceType, resourceName } = item;

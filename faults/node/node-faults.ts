@@ -47,8 +47,8 @@ export class NodeFaults {
   }
 
   /**
-   * Applies the clock and the isolation of the test, and waits for the work that has come due. False: some of it is
-   * still pending. Rules need no call, because each request reads them.
+   * Applies the test's clock offset and node isolation, and waits for the work that has become due. Returns false if
+   * some is still pending. Rules need no refresh, because each request reads them.
    */
   async refresh(): Promise<boolean> {
     const { offsetMs, isolated } = this.directory.read();

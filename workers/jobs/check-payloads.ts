@@ -12,5 +12,5 @@ export default function checkPayloads({ batch, config, nowMs }: ValidateDeepTask
   return completeBatch(batch, config, nowMs, checksum, compression, payloads);
 }
 
-// For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
+// The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.
 export { checkPayloads as 'module.exports' };

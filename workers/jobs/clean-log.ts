@@ -67,5 +67,5 @@ export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningR
   }
 }
 
-// For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
+// The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.
 export { cleanLogJob as 'module.exports' };

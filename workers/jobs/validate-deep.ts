@@ -20,5 +20,5 @@ export default function validateDeep(task: ValidateDeepTask): Promise<CompletedB
   return completeBatch(task.batch, task.config, task.nowMs, checksum, reusingCompression);
 }
 
-// For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
+// The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.
 export { validateDeep as 'module.exports' };

@@ -44,7 +44,7 @@ class SegmentFile {
     try {
       if (this.descriptor < 0) this.descriptor = openSync(this.path, constants.O_RDONLY | this.directFlag);
       const count = readSync(this.descriptor, blocks, 0, blocks.length, positionBytes);
-      // A read also ends early before a bad sector.
+      // A short read may also mean that a bad sector follows.
       if (count > 0 && count < blocks.length && count % blockBytes === 0)
         this.fill(blocks.subarray(count), positionBytes + count);
       else blocks.fill(0, count);
@@ -98,5 +98,5 @@ export default async function verifySegmentJob(request: VerificationRequest): Pr
   }
 }
 
-// For the pool, which uses `require`: Node aborts if the process ends while `require` wraps a default export.
+// The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.
 export { verifySegmentJob as 'module.exports' };

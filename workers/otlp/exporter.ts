@@ -39,7 +39,7 @@ async function send(request: Uint8Array, { url, headers, signal }: ExporterOptio
       method: 'POST',
       headers: { ...headers, 'content-type': 'application/x-protobuf', 'content-encoding': 'gzip' },
       body: gzipSync(request, { level: 1 }),
-      // Headers may be secret, and are meant for this address only.
+      // Do not follow redirects, because the headers may hold secrets meant only for this address.
       redirect: 'manual',
       signal: AbortSignal.any([signal, AbortSignal.timeout(responseWaitMs)]),
     });

@@ -9,8 +9,8 @@ class Unreadable extends Error {}
 const decoder = new TextDecoder();
 
 /**
- * The gauges and sums in a client's MetricsData, up to one more than the limit; clients send no other kinds. Null if
- * the message is malformed.
+ * Reads the gauges and sums in a client's MetricsData, which are the only kinds that clients send. It stops one point
+ * past the limit. Returns null if the message is malformed.
  */
 export function readPoints(bytes: Uint8Array): PushedPoint[] | null {
   try {

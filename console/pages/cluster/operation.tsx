@@ -35,7 +35,7 @@ export interface Operation {
 const stateKinds = { running: 'warn', stopping: 'warn', done: 'good', stopped: 'plain', failed: 'bad' } as const;
 const isActive = (run: Run | null): boolean => run?.state === 'running' || run?.state === 'stopping';
 
-/** Shows the current operation above its children, and hides their changes from users who cannot alter the cluster. */
+/** Shows the current operation above the children, and hides their controls from users who cannot alter the cluster. */
 export function WithOperation({ children }: { readonly children: (operation: Operation) => ComponentChildren }) {
   const data = useData(() => ask<OperationState>('/console/api/operation'), [], 1000);
   const start: Operation['start'] = async (address, method, body) => {
@@ -104,7 +104,7 @@ function RunCard({ run }: { readonly run: Run }) {
   );
 }
 
-/** The flags of the commands, with their defaults. `moveFlags` reads them. */
+/** Fields for the corresponding CLI flags, with the same defaults. `moveFlags` reads them. */
 export function MoveFields() {
   return (
     <>

@@ -18,7 +18,7 @@ export interface Letter extends LetterPosition {
   readonly group: string | null;
   readonly deliveryCount: number | null;
   readonly message: string | null;
-  /** Null for the letters of share groups. */
+  /** Null for a share group's dead letters. */
   readonly retryTopic: string | null;
   /** The replay's target topic, and the reason if a replay would be refused. */
   readonly target: string | null;

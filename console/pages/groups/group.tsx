@@ -29,7 +29,7 @@ interface GroupDetails {
     readonly assignment: readonly { readonly topic: string; readonly partition: number }[];
     /** Share groups only; null if a leader does not report it. */
     readonly locked?: number | null;
-    /** In streams groups. */
+    /** Present only for streams groups. */
     readonly tasks?: Readonly<Record<'active' | 'standby' | 'warmUp', readonly string[]>>;
   }[];
   readonly behind: number | null;

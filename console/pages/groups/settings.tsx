@@ -36,7 +36,7 @@ export function GroupSettings({ name }: { readonly name: string }) {
 
 /** Empty fields keep their values. */
 function QueueForm({ group, saved }: { readonly group: string; readonly saved: () => void }) {
-  // The settings below report a failure of the same request.
+  // A failure is not shown here, because the settings table below makes the same request and reports it.
   const { value, reload } = useData(() => ask<readonly Config[]>(configsAddress({ type: 'group', name: group })), []);
   const [problem, run, isBusy] = useAction();
   const [done, setDone] = useState('');

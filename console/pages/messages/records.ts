@@ -11,7 +11,7 @@ interface Found {
   readonly isWhole: boolean;
   readonly unavailablePartitions?: readonly string[];
   readonly next: Readonly<Record<string, number>>;
-  /** Where a search for the last records continues; absent if it has ended. */
+  /** The position from which a backward search resumes; absent if the search is complete. */
   readonly before?: string;
 }
 

@@ -23,7 +23,7 @@ interface TopicTimeline {
   readonly rebalances: readonly { readonly atMs: number; readonly group: string; readonly reason: string }[];
 }
 
-/** More lines cannot be told apart. */
+/** A chart with more lines than this is unreadable. */
 const maxLines = 8;
 const maxEvents = 200;
 

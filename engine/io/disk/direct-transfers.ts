@@ -87,7 +87,10 @@ export class DirectTransfers {
     return this.gathered?.isBusy === false ? this.gathered : null;
   }
 
-  /** The pool cannot tell a busy CPU from a slow disk, so its times count only if there is no writer thread. */
+  /**
+   * Timings from the pool cannot distinguish a busy CPU from a slow disk, so they are used only without a writer
+   * thread.
+   */
   pooledWriteEnded(startedMs: number, bytes: number): void {
     if (this.gathered !== null) return;
     const nowMs = this.clock.monotonicMs();

@@ -1,8 +1,8 @@
 import { DirectoryHealth } from '../../base/directory-health.ts';
 
 /**
- * One word of shared memory for each log directory, so that all threads see at once that it went offline. It never
- * comes back while the process lives.
+ * A word of shared memory per log directory, through which all threads immediately see that it went offline. An offline
+ * directory stays offline until the process restarts.
  */
 export class DirectoryState {
   readonly #word: Int32Array;

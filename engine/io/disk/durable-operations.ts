@@ -50,7 +50,7 @@ export const callByCall: DurableOperations = {
     }
   },
 
-  /** One call at a time, because fs.rm would put as many into the pool as there are files. */
+  /** Removes one file at a time, because fs.rm would flood the pool with a task per file. */
   async removeDirectory(path) {
     let entries: Awaited<ReturnType<typeof readEntries>>;
     try {

@@ -115,7 +115,7 @@ export class GatheredWrites {
         finished();
         this.#isBusy = false;
         this.#options.timed(this.#writer.blockedMs(), batch.bytes);
-        // A flush by a callback would reuse the table whose results are still being read.
+        // If a callback flushed now, it would reuse the table whose results are still being read.
         this.#isFlushing = true;
         batch.complete();
         this.#isFlushing = false;

@@ -20,7 +20,7 @@ export class OperationQueue {
   readonly #maxInFlight: number;
   readonly #maxQueued: number;
   readonly #lanes: readonly Fifo<QueuedOperation>[] = Object.values(lane).map(() => new Fifo<QueuedOperation>());
-  /** Syncs and removals of large files take long, so they must not use every slot: new segments could not be opened. */
+  /** Syncs and removals of large files are slow. If they used every slot, new segments could not be opened. */
   readonly #maxLong: number;
   /** The slots that operations other than writes may use. */
   readonly #maxOthers: number;

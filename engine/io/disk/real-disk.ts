@@ -48,7 +48,7 @@ export interface RealDiskOptions {
   readonly sparesReserve?: boolean;
   readonly operationsInFlight?: number;
   readonly operationsQueued?: number;
-  /** The thread also uses other directories, which this one must not hold up when it stalls. */
+  /** The thread also uses other directories, so a stall of this one must not block it. */
   readonly isOneOfMany?: boolean;
 }
 

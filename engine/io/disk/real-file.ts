@@ -28,7 +28,7 @@ export class RealFile implements DiskFile {
   readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
-  /** Null until recent bytes of the file have been read. A follower's writes therefore are not copied. */
+  /** Null until the file's recent bytes are first read, so a follower's writes are not copied. */
   lastWrite: LastWrite | null = null;
   /** The bytes from this position on were written at `freshSinceMs` or later. */
   private freshFromBytes = 0;
@@ -60,9 +60,9 @@ export class RealFile implements DiskFile {
   }
 
   /**
-   * Whether a read would not wait for the disk. The kernel is asked, unless the bytes were written a moment ago. After a
-   * miss, the following bytes must be cached too: otherwise the read would hit pages of the kernel's read-ahead, and
-   * this thread would have to continue it.
+   * Whether a read would be served from the page cache. This queries the kernel, unless the bytes were just written.
+   * After a miss, the following bytes must be cached too; otherwise the read would trigger more read-ahead on this
+   * thread.
    */
   isReady(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
     // On XFS, a read waits for a write to the same file.

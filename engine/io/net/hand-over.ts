@@ -9,10 +9,11 @@ import {
 export { canDuplicateDescriptors, takeDescriptor } from '../../../native-bindings/descriptors.ts';
 
 /**
- * The kernel hashes connections across the threads that listen on a port. With two threads, one of them gets all of
- * four connections in one case out of seven. A thread with more than its share therefore hands accepted connections to
- * another, which duplicates the descriptor, because each thread closes only its own. A connection in transit is an
- * offer, which is closed if the thread exits before another has taken it (`takeDescriptor`).
+ * The kernel hashes connections across the threads that listen on a port, which distributes a few connections unevenly:
+ * with two threads, four connections all land on the same one in one case out of eight. A thread with more than its
+ * share therefore hands accepted connections to another, which duplicates the descriptor, because each thread closes
+ * only its own. A connection in transit is an offer, which is closed if the thread exits before another has taken it
+ * (`takeDescriptor`).
  */
 export interface HandOver {
   /** Whether the next connection should go to another thread. */

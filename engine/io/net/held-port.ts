@@ -28,7 +28,7 @@ async function bind(Socket: typeof net.BoundSocket, host: string, reusePort: boo
     try {
       return new Socket({ ...options, host: '::' });
     } catch {
-      // Listeners without a host do the same on a machine without IPv6.
+      // On a machine without IPv6, fall back to IPv4, as listeners without a host do.
       return new Socket({ ...options, host: '0.0.0.0' });
     }
   }

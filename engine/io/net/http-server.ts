@@ -89,7 +89,7 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
   // A client that does not read its response, or reads very slowly, would keep it in memory.
   const limit = setTimeout(() => response.destroy(), httpLimits.requestMs);
   response.once('close', () => clearTimeout(limit));
-  // Bodies are not read, and the next bytes on the connection would be taken for a request.
+  // Request bodies are not read, so on a reused connection they would be parsed as the next request.
   const hasBody = headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) !== 0;
   if (hasBody) response.shouldKeepAlive = false;
   if (method !== 'GET' && method !== 'HEAD') {

@@ -60,7 +60,7 @@ export function nativeContext(material: TlsMaterial, side: 'server' | 'client'):
   const all = (material.ciphers ?? process.getBuiltinModule('node:tls').DEFAULT_CIPHERS).split(':');
   const suites = all.filter((name) => name.startsWith('TLS_'));
   const ciphers = all.filter((name) => !name.startsWith('TLS_'));
-  // If all ciphers are for one version of TLS, the other version is not offered, as in Node.
+  // As in Node, if all ciphers belong to one TLS version, the other version is not offered.
   const min = ciphers.length === 0 ? 'TLSv1.3' : minVersion;
   const max = suites.length === 0 ? 'TLSv1.2' : maxVersion;
   const context = known.tls.context(

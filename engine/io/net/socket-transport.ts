@@ -175,7 +175,7 @@ export class SocketTransport extends Addressed implements Transport {
     this.#held = [];
     this.#heldDone = [];
     if (socket.destroyed) {
-      // The socket's close event, which is still to come, fails these writes.
+      // The socket's upcoming close event will fail these writes.
       for (let index = 0; index < held.length; index++) this.#sent.push(held[index]!.length, heldDone[index]);
       return;
     }

@@ -29,7 +29,7 @@ export class TlsServer {
   /** Created on first use. */
   #server: Server | null = null;
   #native: NativeServer | null | undefined;
-  /** By the client's address and port, because Node's server reports results only with those. */
+  /** Keyed by client address and port, which is all that identifies a connection in the events of Node's server. */
   readonly #waiting = new Map<string, Secured>();
   readonly #refused: (client: string, reason: string) => void;
 

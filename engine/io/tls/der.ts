@@ -79,7 +79,7 @@ export function octetsOf(from: Element | undefined): Uint8Array {
   return (from.tag & isConstructed) === 0 ? from.content : Buffer.concat(elementsOf(from).map(octetsOf));
 }
 
-/** A count, such as that of a password's iterations. */
+/** Reads a non-negative INTEGER, such as an iteration count. */
 export function countOf(from: Element | undefined): number {
   if (from?.tag !== tags.integer || from.content.length > 6) throw new DerError('a number is missing');
   return from.content.reduce((sum, byte) => sum * 256 + byte, 0);

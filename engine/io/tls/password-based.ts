@@ -39,7 +39,7 @@ const hmacs: Readonly<Record<string, string>> = {
 const pbes2 = '1.2.840.113549.1.5.13';
 const pbkdf2Id = '1.2.840.113549.1.5.12';
 
-/** The number of iterations for a password. Throws DerError. */
+/** Reads and bounds-checks the iteration count of a key derivation. Throws DerError. */
 export function boundedCount(from: Element | undefined): number {
   const count = countOf(from);
   if (count < 1 || count > maxIterations) throw new DerError(`its password is hashed ${count} times`);

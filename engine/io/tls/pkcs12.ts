@@ -38,8 +38,8 @@ interface Bag {
 }
 
 /**
- * Reads a PKCS#12 file (RFC 7292). `keyPassword`: the password of its keys, if it differs. Null: a store without
- * passwords. Throws DerError or WrongPassword.
+ * Reads a PKCS#12 file (RFC 7292). `password` is null for an unprotected store. `keyPassword` is needed only if the
+ * keys have a different password. Throws DerError or WrongPassword.
  */
 export async function readPkcs12(
   bytes: Uint8Array,

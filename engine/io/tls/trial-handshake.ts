@@ -7,7 +7,7 @@ import { KeyStoreError } from './store-error.ts';
 
 /** Stores are rolled out broker by broker, so the old and new ones must trust each other. Throws KeyStoreError. */
 export async function checkMutualTrust(before: TlsMaterial, wanted: TlsMaterial): Promise<void> {
-  // A broker that does not trust its own certificate cannot stand in for the others.
+  // The check is meaningless if the broker does not trust its own current certificate.
   if ((await handshakeProblem(before, before)) !== null) return;
   const problem = (await handshakeProblem(before, wanted)) ?? (await handshakeProblem(wanted, before));
   if (problem === null) return;

@@ -93,8 +93,8 @@ export class BatchFilter {
   }
 
   /**
-   * Whether the log needs this batch because it has the producer's last sequence number or, if there is none, the epoch
-   * of its last marker.
+   * Whether the batch must be retained because it holds its producer's last sequence number or, for a producer without
+   * one, the marker with its current epoch.
    */
   #isLastOfProducer(bytes: Uint8Array, at: number, isControl: boolean): boolean {
     const producerId = readProducerKey(bytes, at + batchLayout.producerId);

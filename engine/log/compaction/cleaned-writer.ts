@@ -67,7 +67,7 @@ export class CleanedWriter {
     this.#segment.indexBatch(this.#indexes, position, batch.length, lastOffset, timestampMs, interval);
   }
 
-  /** Makes the contents durable, but not the names. */
+  /** Syncs the files' contents, but not their directory entries. */
   async finish(): Promise<WrittenSegment> {
     const { offsets, times, transactions } = this.#indexes;
     const { maxTimestampMs, offsetOfMaxTimestamp } = this.#segment;

@@ -27,8 +27,8 @@ export class KeyHash {
     let h3 = key[3] ^ 0x74656462;
     let low = 0;
     let high = 0;
-    // Two rounds for each word of eight bytes (the last one is padded and contains the length), then four, and four
-    // more, at the end.
+    // Two compression rounds per eight-byte word (the last is padded and holds the length), then four finalization
+    // rounds for each half of the result.
     const wordRounds = 2 * ((length >>> 3) + 1);
     for (let round = 0; round < wordRounds + 8; round++) {
       if (round < wordRounds && (round & 1) === 0) {

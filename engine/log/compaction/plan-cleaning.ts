@@ -31,8 +31,8 @@ const nothingToDo: CleaningPlan = {
 };
 
 /**
- * Finds what may be cleaned: sealed segments that are durable, without an open transaction, below the high watermark
- * and older than min.compaction.lag.ms. Runs with `flushes` held.
+ * Finds the cleanable range: sealed, durable segments that have no open transaction, lie below the high watermark, and
+ * are older than min.compaction.lag.ms. Runs with `flushes` held.
  */
 export function planCleaning(state: LogState, nowMs: number, done: LogDone<CleaningPlan>) {
   const sealed = state.segments.slice(0, -1);

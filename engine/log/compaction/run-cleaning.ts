@@ -121,7 +121,7 @@ function requestOf(state: LogState, plan: CleaningPlan, settings: CleaningSettin
   }
   const lastRecords = new Map<ProducerKey, LastRecord>();
   for (const [producerId, { lastOffset, epoch }] of state.producers.entries()) {
-    // Later batches are not cleaned. Expired producers need no last batch kept.
+    // Only last batches within the cleanable range matter. Those of expired producers need not be retained.
     if (lastOffset < firstUncleanableOffset) lastRecords.set(producerId, { lastOffset, epoch });
   }
   const { deleteRetentionMs, segmentBytes, segmentIndexBytes, indexIntervalBytes } = state.config;

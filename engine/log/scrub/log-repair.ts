@@ -18,7 +18,7 @@ export interface LogLocks {
   flush(done: Finished): void;
 }
 
-/** What verification and repair need from a log. Operations throw LogError `gone` if their segment has changed. */
+/** The log operations for verification and repair. They throw LogError `gone` if their segment has changed. */
 export class LogRepair {
   private readonly state: LogState;
   private readonly locks: LogLocks;
@@ -43,7 +43,7 @@ export class LogRepair {
     }
   }
 
-  /** At most `maxCount` segments, from the one with `offset` on. */
+  /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */
   segmentsFrom(offset: number, maxCount: number): Segment[] {
     const { segments, logEndOffset, logStartOffset } = this.state;
     if (Math.max(offset, logStartOffset) >= logEndOffset) return [];
@@ -91,7 +91,7 @@ export class LogRepair {
     return readSegment(this.state, segment, positionBytes, lengthBytes);
   }
 
-  /** Overwrites corrupt bytes. A crash can only leave them corrupt, so no second file is needed. */
+  /** Overwrites corrupt bytes in place. At worst a crash leaves them corrupt, so no temporary file is needed. */
   overwrite(segment: Segment, positionBytes: number, buffers: readonly Uint8Array[]): Promise<void> {
     const { state } = this;
     const endBytes = buffers.reduce((sum, { length }) => sum + length, positionBytes);

@@ -194,8 +194,8 @@ class SegmentScan {
   }
 
   /**
-   * A batch overlaps the previous one, which is withdrawn if a gap before it can explain that. Returns whether the gap
-   * explains it exactly; otherwise both batches count as corrupt.
+   * Handles a batch that overlaps the previous one. The previous batch is withdrawn if a gap before it can explain the
+   * overlap. Returns whether the gap explains it exactly; otherwise both batches count as corrupt.
    */
   private blamePrevious(baseOffset: number): boolean {
     const overlap = this.nextOffset - baseOffset;
@@ -209,7 +209,7 @@ class SegmentScan {
   private confirmPrevious(followingOffset: number): void {
     if (followingOffset === this.nextOffset || this.segment.isCompacted) return;
     const range = this.corrupt.at(-1);
-    // A log that was once compacted has more gaps, so a range is extended only once.
+    // A formerly compacted log has legitimate gaps, so a range is extended only once.
     if (range?.toBytes !== this.lastBytes || range.fromBytes === this.extendedBytes) return;
     this.extendedBytes = range.fromBytes;
     this.withdrawPrevious();

@@ -4,9 +4,9 @@ import * as view from '../../protocol/records/batch-view.ts';
 import type { ValidationConfig, ValidationResult } from './validation-types.ts';
 
 /**
- * Writes the broker's fields into an accepted batch, in place: base offset, leader epoch, and the type and maximum of
- * its timestamps if they changed. Only the latter are covered by the checksum, which is then computed again.
- * `validated` is the result with which the batch was accepted.
+ * Writes the broker's fields into an accepted batch in place: the base offset, the leader epoch and, if they changed,
+ * the timestamp type and max timestamp. Only the timestamp fields require a new checksum. `validated` is the batch's
+ * validation result.
  */
 export function assignOffsets(
   bytes: Uint8Array,

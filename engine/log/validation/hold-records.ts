@@ -115,7 +115,7 @@ export function holdRecords(
   return true;
 }
 
-/** `assignOffsets` seals the batch. */
+/** A stub, because `assignOffsets` computes the checksum later. */
 const laterChecksum = { crc32c: () => 0, crc32: () => 0 };
 
 function builderLike(bytes: Uint8Array, at: number): BatchBuilder {

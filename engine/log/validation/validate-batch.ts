@@ -48,8 +48,8 @@ export function validateBatch(
 }
 
 /**
- * Checks the inflated records of a batch for which `validateBatch` returned `needs-inflate`. `out` is the result of
- * that call, or a new one with the batch's codec and size.
+ * Validates the decompressed records of a batch for which `validateBatch` returned `needs-inflate`. `out` is the result
+ * of that call, or a new one with the batch's codec and size.
  */
 export function validateInflated(
   bytes: Uint8Array,

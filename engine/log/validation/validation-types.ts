@@ -73,10 +73,7 @@ export interface RecordError {
 
 const noErrors: readonly RecordError[] = [];
 
-/**
- * One object is enough for a thread: every validation overwrites it, and nothing is allocated unless a batch is
- * rejected.
- */
+/** A thread reuses one instance for all validations, so nothing is allocated unless a batch is rejected. */
 export class ValidationResult {
   status: ValidationStatus = 'rejected';
   /** Size of the batch. Bytes after it were not a whole batch, and must not be appended. */

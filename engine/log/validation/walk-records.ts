@@ -131,7 +131,7 @@ function readRest(bytes: Uint8Array, at: number, end: number, first: number): nu
     const byte = bytes[position];
     value |= (byte & 0x7f) << shift;
     if (byte < 0x80) {
-      // 2^31 and more exceeds every length and offset here.
+      // A value of 2^31 or more cannot be a valid length or offset delta.
       after = value < 0 ? nowhere : position + 1;
       return value;
     }

@@ -21,7 +21,7 @@ export interface AddressBookOptions {
 /** The controllers' addresses, from the voter set. The leader's may also be learned from the leader or other nodes. */
 export class AddressBook {
   readonly #options: AddressBookOptions;
-  /** The endpoints of one leader at a time. */
+  /** The endpoints of the most recently learned leader. */
   #leader: { readonly id: NodeId; readonly endpoints: readonly VoterEndpoint[] } | null = null;
 
   constructor(options: AddressBookOptions) {

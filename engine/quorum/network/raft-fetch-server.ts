@@ -13,7 +13,7 @@ import { onlyPartition } from './metadata-partition.ts';
 import { raftErrorCode } from './raft-errors.ts';
 import { type AskedBy, isOtherCluster, nodesSince, type RaftServices, type Responds } from './raft-server.ts';
 
-/** Topics have names before this version, and ids from this version on. */
+/** From this version on, topics are identified by ID instead of by name. */
 const topicIdsSince = 13;
 /** From this version on, the replica ID is in the ReplicaState field. */
 const replicaStateSince = 15;

@@ -5,9 +5,8 @@ import type { ReplicatedBatch } from '../../raft/types.ts';
 import { MetadataCorruptError, replicatedBatch } from '../raft-records.ts';
 
 /**
- * The batches that a leader sent, up to one that is incomplete. Corrupt batches must not reach the log, nor compressed
- * ones, which no node could replay (the metadata log is never compressed). Throws MetadataCorruptError or
- * ProtocolError.
+ * Parses the complete batches that a leader sent. Rejects corrupt batches, and compressed ones, which no node could
+ * replay because the metadata log is never compressed. Throws MetadataCorruptError or ProtocolError.
  */
 export function replicatedBatches(records: Uint8Array, checksum: Checksum): ReplicatedBatch[] {
   const batches: ReplicatedBatch[] = [];

@@ -17,15 +17,15 @@ const cursor = new RecordCursor();
  * followers agree on it. `nextOffset` never decreases; after a truncation below it, a new object replays the log.
  */
 export class DelayState {
-  /** Records whose copy is not in the log yet. */
+  /** Delayed records whose delivered copy is not in the log yet. */
   readonly waiting = new WaitingIndex();
   /** Records that are not in their dead-letter topic yet. */
   readonly dead = new WaitingIndex();
   /** The batches with delayed records in each producer's open transaction, in order. */
   readonly transactions = new Map<bigint, OffsetRange[]>();
-  /** Everything below was replayed. */
+  /** The next offset to replay. */
   nextOffset: number;
-  /** The last offset of the last batch with a mark; -1 if none was seen. */
+  /** The last offset of the latest batch with a delay mark; -1 if none was seen. */
   lastMarkedOffset = -1;
 
   constructor(nextOffset: number) {
@@ -76,7 +76,7 @@ export class DelayState {
     return added;
   }
 
-  /** The records in this range are not part of an open transaction. */
+  /** Makes the records in this range deliverable, once they are known not to be part of an open transaction. */
   release(fromOffset: number, lastOffset: number): void {
     this.waiting.release(fromOffset, lastOffset);
     this.dead.release(fromOffset, lastOffset);

@@ -40,7 +40,7 @@ export class WaitingIndex {
   private heap = new Uint32Array(0);
   private heapSize = 0;
   private rowCount = 0;
-  /** All rows before it are settled. */
+  /** All rows before this index are settled. */
   private firstRow = 0;
   /** Records that are not settled. */
   count = 0;
@@ -51,7 +51,7 @@ export class WaitingIndex {
     return this.firstRow < this.rowCount ? this.offsetOf(this.firstRow) : Number.POSITIVE_INFINITY;
   }
 
-  /** When the next record is due; Infinity for never. */
+  /** When the next record is due; Infinity if none is queued. */
   get nextDueMs(): number {
     while (this.heapSize > 0 && this.statuses[this.heap[0]] !== status.queued) this.pop();
     return this.heapSize > 0 ? this.dueOf(this.heap[0]) : Number.POSITIVE_INFINITY;
@@ -95,7 +95,7 @@ export class WaitingIndex {
     if (this.statuses.length > minRows && this.count * 4 < this.statuses.length) this.repack();
   }
 
-  /** Due records by time, then by offset: up to the limits, but at least one if one is due. */
+  /** Takes due records in order of due time, then offset, up to the limits. The first due record is always taken. */
   takeDue(nowMs: number, maxRecords: number, maxBytes: number, extraBytes: number): WaitingRecord[] {
     const taken: WaitingRecord[] = [];
     let bytes = 0;

@@ -8,7 +8,7 @@ import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import type { ReplicaHost } from '../host.ts';
 
-/** The search runs on a shard. */
+/** Kept small, because the search runs on a shard's thread. */
 export const maxCorrectedBytes = 2 * 1024 * 1024;
 /** A wrong base offset also casts doubt on the neighbours of its batch. */
 const maxBatches = 3;

@@ -21,7 +21,7 @@ export interface ReplicaSet {
   readonly isr: readonly NodeId[];
 }
 
-/** How many offsets of a range are tried after one that no replica has. */
+/** How many further offsets of a range are probed after one that no replica has. */
 const maxProbes = 256;
 
 /** The copies of a partition's records on its other replicas. Every batch is verified here, on arrival. */
@@ -55,7 +55,8 @@ export class ReplicaCopies {
         const baseOffset = baseOffsetOf(batch, offset);
         if (baseOffset >= nextOffset) return;
         const endOffset = storedLastOffset(batch, 0) + 1;
-        // Replicas have the same batch boundaries, so a batch that crosses those of the range has a wrong offset.
+        // Batch boundaries are the same on all replicas, so a batch that straddles an end of the range has a wrong
+        // offset.
         const fits = baseOffset >= firstOffset && endOffset <= nextOffset;
         yield fits ? batch : { firstOffset: offset, nextOffset: Math.min(endOffset, nextOffset) };
         offset = endOffset;
@@ -121,7 +122,7 @@ export class ReplicaCopies {
       // Either of two overlapping batches may have the wrong offset, unless the first continued an earlier one.
       if (batches.length > 0 && baseOffset < nextOffset) return isContinuation ? batches : batches.slice(0, -1);
       if (baseOffset > nextOffset && !mayHaveGaps) break;
-      // Records with the same offset and leader epoch are the same, and so are the committed records of the ISR.
+      // A copy is trusted if its offset and leader epoch match, or if it is committed and comes from an ISR member.
       const isSameEpoch = view.batchPartitionLeaderEpoch(bytes, at) === log.epochForOffset(lastOffset);
       if (lastOffset >= log.logEndOffset || !(isSameEpoch || lastOffset < committedOffset)) break;
       isContinuation = baseOffset === nextOffset;

@@ -94,7 +94,10 @@ export class SegmentRepair {
     return `copied from broker ${[...this.copies.sources].join(' and ')}`;
   }
 
-  /** Another replica decides between a header and the index or history. Without one, only the history is trusted. */
+  /**
+   * Resolves a conflict between a batch header and the index or epoch history by consulting another replica. Without
+   * one, only the epoch history is trusted.
+   */
   private async settle({ field, positionBytes, crc, baseOffset, leaderEpoch }: DisputedHeader): Promise<void> {
     const { copies, segment } = this;
     const { log } = this.context;
@@ -184,7 +187,7 @@ export class SegmentRepair {
     };
     const rebuilding = () => reportAll('rebuilding', 'the replica is replicated again from a verified one');
     const missing = copies.flatMap((copy) => copy.missing);
-    // The followers cannot get past such a batch, but they have all committed records.
+    // Followers cannot replicate past a corrupt uncommitted batch, but they have all committed records.
     const isUncommitted = missing.some(({ firstOffset }) => firstOffset >= partition.log.highWatermark);
     if (isUncommitted && (await this.resign(1))) return rebuilding();
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
@@ -254,8 +257,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Whether a copy certainly agrees with the rest of this log. One that was compacted less may have a record whose
-   * tombstone is gone here, and one that was compacted further may lack a tombstone or marker that is still needed here.
+   * Whether a copy is certain to be consistent with the rest of this log. A less compacted copy may have a record whose
+   * tombstone is gone here, and a more compacted one may lack a tombstone or marker that is still needed here.
    */
   private isConsistent({ range, missing, sizeBytes, hasTransactions }: Copy): boolean {
     const { log, logConfig } = this.context.partition;
@@ -288,7 +291,10 @@ export class SegmentRepair {
     });
   }
 
-  /** Finds markers that cannot be recognized any more. This reads the log, unless each range is one batch of records. */
+  /**
+   * Detects the loss of markers that are corrupt beyond recognition. This scans the log, unless each range is a single
+   * data batch.
+   */
   private async changesOutcome(copies: readonly Copy[]): Promise<boolean> {
     const { log, partition } = this.context;
     const holdsOnlyRecords = ({ range, local, hasTransactions }: Copy): boolean => {
@@ -377,7 +383,7 @@ export class SegmentRepair {
 function originalOf({ range, local, batches, missing, sizeBytes }: Copy): readonly Uint8Array[] | null {
   if (local.length !== range.toBytes - range.fromBytes || local.length === 0) return null;
   if (missing.length === 0 && sizeBytes === local.length) return batches;
-  // A replica that was compacted less has further batches in the gaps around the corrupt one.
+  // A less compacted replica has additional batches in the gaps around the corrupt one.
   const same = batches.filter(
     (batch) => batch.length === local.length && view.batchCrc(batch, 0) === view.batchCrc(local, 0),
   );

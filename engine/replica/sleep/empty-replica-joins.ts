@@ -63,7 +63,7 @@ export class EmptyReplicaJoins {
     submitAlterPartition(joining, this.host, () => {});
   }
 
-  /** Forgets a change that the image has decided, or that the controller has rejected. */
+  /** Forgets a change once the metadata image shows its outcome, or the controller has rejected it. */
   check(row: PartitionRow): void {
     const known = this.joining.get(row);
     if (known === undefined) return;

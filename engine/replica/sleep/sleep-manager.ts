@@ -73,7 +73,7 @@ export class SleepManager implements SleepStateHost {
     else this.wakeList.add(identity.row, identity, replicas);
   }
 
-  /** The partition fetches, at least until it has heard from its present leader. */
+  /** Called when this node becomes a follower. It fetches at least until the current leader has responded. */
   follows({ identity, sleepState }: Partition): void {
     sleepState.wakeAsFollower();
     this.wakeList.remove(identity.row);

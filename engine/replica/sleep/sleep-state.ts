@@ -126,7 +126,7 @@ export class SleepState {
     return this.caughtUpEpoch === leaderEpoch && isQuiescent && log.highWatermark === log.logEndOffset;
   }
 
-  /** Whether the other replicas would not notice that the object is dropped. */
+  /** Whether the object can be dropped without affecting the other replicas. */
   get allowsClosing(): boolean {
     const { partition, keeper } = this;
     if (!this.asleep || keeper === undefined || !partition.hasLog) return false;

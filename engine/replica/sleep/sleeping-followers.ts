@@ -155,7 +155,7 @@ export class SleepingFollowers {
     return false;
   }
 
-  /** The queue moves on only as replicas catch up, so once a second would be too slow. */
+  /** The queue advances only as replicas catch up, so checking once a second would be too slow. */
   private planTurnCheck(): void {
     if (this.isTurnCheckPlanned || !this.opening.hasWaiting || this.isClosed) return;
     this.isTurnCheckPlanned = true;
@@ -285,7 +285,7 @@ export class SleepingFollowers {
     });
   }
 
-  /** A broker that is fenced or shutting down joins no ISR. At a start, the logs with records are found first. */
+  /** A fenced or stopping broker joins no ISR. At startup, joins wait until the existing logs have been located. */
   private get mayJoin(): boolean {
     // The controller would reject every request.
     if (this.replicas.directories.every(({ disk }) => disk.health?.isFull === true || disk.health?.isHung === true))

@@ -47,7 +47,7 @@ const version = 4;
  *
  * An error, or a new registration of the broker, leads back to `asking`. Invariants:
  * - Responses to requests from before the last return to `asking` are ignored.
- * - Only a listening one receives wake-ups or sends joins.
+ * - Wake-ups are received and joins are sent only in the `listening` state.
  */
 export class WakeListener {
   /** unserved: the broker sends no wake-ups, because it is Apache Kafka or an older Millrace. */

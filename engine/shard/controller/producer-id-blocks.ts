@@ -10,7 +10,7 @@ import type { Forwarder } from './forwarder.ts';
 
 const version = 0;
 
-/** Asks the controller for a block of producer ids in this broker's name (KIP-730). */
+/** Requests a block of producer IDs for this broker from the controller (KIP-730). */
 export async function requestProducerIdBlock(
   nodeId: NodeId,
   cluster: ClusterView,

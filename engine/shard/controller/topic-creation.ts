@@ -14,7 +14,7 @@ const createTopicsVersion = 7;
 /** How long a client's Metadata request waits for the topics that it creates. */
 const creationTimeoutMs = 30_000;
 
-/** Creates topics on a client's behalf, with this broker's numbers of partitions and replicas. */
+/** Creates topics on a client's behalf, with this broker's default partition count and replication factor. */
 export async function createTopicsFor(
   names: readonly string[],
   request: Request,

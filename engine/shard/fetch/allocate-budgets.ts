@@ -21,9 +21,9 @@ function eachTarget(round: FetchRound, visit: (target: FetchPartition, words: In
 }
 
 /**
- * Divides max_bytes among the partitions in the session's order. The first partition with records gets a batch,
- * whatever its size; others get nothing if not even their first batch fits, as far as its size is known. Returns the
- * number of bytes given out. Before a probe, the caller names the `firstWithRecords`.
+ * Divides max_bytes among the partitions in session order, and returns the bytes allocated. The first partition with
+ * records gets a batch of any size; any other gets nothing if its first batch is known not to fit. If there has been no
+ * probe, the caller supplies `firstWithRecords`.
  */
 export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchPartition): number {
   let left = round.call.maxBytes;

@@ -6,7 +6,9 @@ import { type FetchPart, noChunk } from './fetch-round.ts';
 const pooledWords = 64 * fetchEntryWords;
 const maxPooledLists = 16;
 
-/** Memory for the entries of this thread's own partitions. A new typed array would cost more than a small round. */
+/**
+ * A pool of entry arrays for this thread's own partitions. Allocating a typed array would cost more than a small round.
+ */
 export class EntryLists {
   private readonly free: Int32Array[] = [];
 

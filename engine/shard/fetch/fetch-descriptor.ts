@@ -1,7 +1,7 @@
 import type { FetchReader } from '../../base/fetch-reader.ts';
 import { getWide, putWide } from '../../base/words.ts';
 
-/** Words of a fetch descriptor after the shared ones. */
+/** The word indexes of a fetch descriptor's arguments, which follow the common fields. */
 export const fetchArgument = {
   subscription: 7,
   /** Bits: see `putReader`. */

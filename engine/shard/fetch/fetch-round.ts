@@ -51,7 +51,7 @@ export class FetchPart {
   isBusy = false;
   /** The owner has been asked in an earlier step. */
   wasAsked = false;
-  /** The batch that was larger than any chunk of the owner, copied from there. */
+  /** A copy of the batch that was too large for any of the owner's chunks. */
   oversize: Uint8Array | undefined = undefined;
 
   constructor(round: FetchRound, targets: readonly FetchPartition[], words: Int32Array, base: number) {

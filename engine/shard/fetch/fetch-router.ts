@@ -121,7 +121,7 @@ export class FetchRouter {
     if (step === 'complete' || step === 'notEnough') this.finish(round, step);
     else if (step === 'retryLater') this.retryLater(round);
     else if (round.parts.length === 1) this.ask(round.parts[0], step);
-    // An immediate response to the last request begins the next step, which makes other parts busy.
+    // Filter first: a synchronous response to the last request starts the next step, which marks other parts as busy.
     else for (const part of round.parts.filter(({ isBusy }) => isBusy)) this.ask(part, step);
   }
 

@@ -73,7 +73,7 @@ export class PeerFetches {
     });
   }
 
-  /** A watch fires once for each probe, which limits the descriptors that wait for a stalled thread. */
+  /** A watch fires at most once per probe, which bounds the descriptors queued for a stalled thread. */
   private watchesOf(link: Link, subscription: number, replicaId: number): SessionWatches {
     this.sessions[link.thread] ??= new Map();
     const sessions = this.sessions[link.thread]!;
@@ -86,7 +86,7 @@ export class PeerFetches {
 
   private updateSession(what: number, { thread }: Link, words: Int32Array, position: number): void {
     const at = position + descriptorWord.argument;
-    // This thread may be the successor of the one that the session knew.
+    // The session is unknown if this thread has replaced the one that held its watches.
     const watches = this.sessions[thread]?.get(words[at]);
     if (watches === undefined) return;
     if (what === kind.fetchUnwatch) watches.unwatch(words[at + 1]);
@@ -126,7 +126,7 @@ export class PeerFetches {
     });
   }
 
-  /** Only the first batch of a response is read whatever its size, so at most one is that large. */
+  /** Only a response's first batch is read regardless of its size, so at most one batch is oversized. */
   private respondOversize(link: Link, token: number, group: FetchGroup, at: number): void {
     const { oversize } = this.mesh;
     const { arenaWords } = link;

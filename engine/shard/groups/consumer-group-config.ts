@@ -5,7 +5,7 @@ import type { ShardConfig } from '../shard-config.ts';
 
 const ofBroker = new WeakMap<ConfigValues, ConsumerGroupConfig>();
 
-/** The settings of a group: its own values within the broker's limits, otherwise the broker's values. */
+/** A group's effective config: its overrides, within the broker's limits, and otherwise the broker's defaults. */
 export function consumerGroupConfig(
   { effective: { values } }: ShardConfig,
   own: ReadonlyMap<string, string> | undefined,

@@ -72,7 +72,7 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
   );
 }
 
-/** How many groups there are in each state, and how many offsets. Partitions that are still being read do not count yet. */
+/** Counts groups by state, and their offsets. Partitions that are still loading are not counted. */
 export function countGroups(machines: GroupMachines): Record<GroupGauge, number> {
   const held = {
     emptyGroups: 0,

@@ -16,7 +16,7 @@ export const noSlot = -1;
 
 /** From the coordinator to a shard. */
 export type HandoffCommand =
-  /** The slots are draining. The shard releases those that it can, and settles the others again. */
+  /** The slots are draining. The shard releases those that it can, and marks the rest as settled again. */
   | { readonly kind: 'releaseSlots'; readonly slots: readonly Slot[] }
   | { readonly kind: 'adoptSlots'; readonly slots: readonly Slot[]; readonly replicas: ReleasedReplicas }
   | { readonly kind: 'sampleTraffic' };
@@ -24,7 +24,7 @@ export type HandoffCommand =
 /** From a shard to the coordinator. */
 export type HandoffReport =
   | { readonly kind: 'slotsReleased'; readonly slots: readonly Slot[]; readonly replicas: ReleasedReplicas }
-  /** No slot of the `releaseSlots` is draining any more, and all that were released have been reported. */
+  /** Sent when no slot named in `releaseSlots` is still draining, and all released slots have been reported. */
   | { readonly kind: 'releaseEnded' }
   | { readonly kind: 'slotsAdopted'; readonly slots: readonly Slot[] }
   | { readonly kind: 'trafficSampled'; readonly flows: readonly Flow[] };

@@ -55,7 +55,10 @@ export class PlacedRequests {
     }
   }
 
-  /** Waits out a handoff of the partition. If this shard owns it then, it keeps it until `serve` calls `ended`. */
+  /**
+   * Waits for any handoff of the partition to finish. If this shard is then the owner, it remains so until `serve`
+   * calls `ended`.
+   */
   ifOwned(
     name: { readonly topic: string; readonly partition: number },
     serve: (ended: () => void) => void,

@@ -33,7 +33,7 @@ export class SlotRelease {
   private readonly startedMs: number;
   /** When each slot was last seen waiting for followers. `drainMs` is measured from then. */
   private readonly replicatingMs = new Map<Slot, number>();
-  /** Shards that have not passed the barrier. One that dies never does. */
+  /** The number of shards that have not passed the barrier. A shard that dies never passes it. */
   private behindBarrier: number;
   /** Groups of released slots whose files are being closed. */
   private closing = 0;

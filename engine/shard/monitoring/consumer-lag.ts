@@ -26,7 +26,7 @@ export interface ConsumerLagFinderOptions {
   ): void;
 }
 
-/** Leaders that have not responded by then are left out. */
+/** Leaders that do not respond within this time are omitted. */
 export const leaderWaitMs = 5000;
 /** A report is cached for this long, so that many scrapers cost no more than one. */
 export const reportLifeMs = 1000;
@@ -56,7 +56,10 @@ export class ConsumerLagFinder {
     else if (this.waiting.push(done) === 1) slices.run(this.gather(), (gathered) => this.askLeaders(gathered));
   }
 
-  /** A group is left out as a whole, so that no sum is too small. A group without positions counts as one. */
+  /**
+   * A group that exceeds the limit is omitted entirely, so that no total is understated. A group without positions
+   * counts as one position.
+   */
   private *gather(): Generator<void, Gathered> {
     const groups: GroupPositions[] = [];
     const byLeader = new Map<NodeId, GroupPosition[]>();

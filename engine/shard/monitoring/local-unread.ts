@@ -114,7 +114,7 @@ function unreadIn(partition: Partition, offset: number, done: (response: UnreadR
   const endOffset = log.highWatermark;
   const first = Math.max(offset, log.logStartOffset);
   if (first < log.localLogStartOffset) {
-    // A scrape does not read the store: the lag is at least the age of the newest record in that segment.
+    // A scrape does not read remote storage, so the segment's newest timestamp gives a lower bound on the lag.
     const { tier } = partition.host;
     if (tier === undefined) done({ endOffset, timestampMs: unreadTime.unknown });
     else tier.timeAround(partition, first, (timestampMs) => done({ endOffset, timestampMs }));

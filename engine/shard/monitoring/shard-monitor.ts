@@ -42,7 +42,7 @@ export interface MonitoredShard {
   readonly tier: ShardTier | undefined;
 }
 
-/** Traffic is counted by partition and client until this long after the last request about it. */
+/** Per-partition and per-client traffic counting stops this long after the last request for those counts. */
 const countingMs = 15 * 60_000;
 /** Node-wide limits on how much the metrics thread must hold and parse. */
 const positionsOfNode = 200_000;

@@ -41,7 +41,7 @@ export class BrokerConnection implements LeaderConnection {
   private port = -1;
   /** The timeout of the last request. */
   private timeoutMs = 0;
-  /** Another request follows the last one, and its response will take the same buffer. */
+  /** Set once a request has been sent to end the waiting fetch. Its response will reuse the same buffer. */
   private isHurried = false;
 
   constructor(options: BrokerConnectionOptions, leader: NodeId, use: ConnectionUse) {
@@ -84,7 +84,7 @@ export class BrokerConnection implements LeaderConnection {
     });
   }
 
-  /** Any request that follows a follower's waiting fetch ends the wait. This one is the cheapest. */
+  /** Any subsequent request ends a follower's waiting fetch, so this sends the cheapest one. */
   completeEarly(): boolean {
     if (this.client === undefined || this.use.canInterruptFetch?.() !== true) return false;
     if (!this.isHurried) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});

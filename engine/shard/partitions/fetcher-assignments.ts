@@ -1,6 +1,6 @@
 /**
- * The maximum number of partitions of one fetcher. The first request of a session names them all, and with many more it
- * would hold a thread of each broker for too long.
+ * The maximum number of partitions per fetcher. A session's first request lists them all, and many more would block a
+ * thread on both brokers for too long.
  */
 const partitionsPerFetcher = 2000;
 

@@ -44,9 +44,9 @@ interface Candidate {
 }
 
 /**
- * Cleans the compacted logs of a shard, the dirtiest first, and last those whose cleaning failed. It looks for logs
- * that are due, lets the background pool do the work, as many at a time as `log.cleaner.threads` allows on the node,
- * and backs off for `log.cleaner.backoff.ms` when there is nothing to do.
+ * Cleans a shard's compacted logs: the dirtiest first, and those whose cleaning failed last. The background pool does
+ * the work, up to the node-wide limit of `log.cleaner.threads`. When no log is due, it backs off for
+ * `log.cleaner.backoff.ms`.
  */
 export class LogCleaner {
   private readonly options: LogCleanerOptions;
@@ -57,16 +57,16 @@ export class LogCleaner {
   /** The dirty ratio of the dirtiest log, as of the last check. */
   private dirtiestRatio = 0;
   private checkResults = new Map<PartitionRow, CheckResult>();
-  /** The logs that the last check found due and that wait for a cleaner thread; the next one is last. */
+  /** Due logs that are waiting for a cleaner thread, in reverse order of priority. */
   private due: Candidate[] = [];
   private isBeginning = false;
-  /** Since when this shard has been cleaning without a pause; in the future during a pause. */
+  /** When this shard's current run of cleanings began. During a pause, it is the time at which the pause ends. */
   private streakFromMs = 0;
   private isClosed = false;
   private readonly cleaning = new Set<PartitionRow>();
   /** Logs that can't be cleaned while this process lives, with the generation of their topic. */
   private readonly uncleanable = new Map<PartitionRow, number>();
-  /** Logs whose last cleaning did not succeed, for whatever reason, and when it began: other logs come first. */
+  /** Logs whose last cleaning did not succeed, with the time it began. Other logs take priority over them. */
   private readonly tried = new Map<PartitionRow, number>();
 
   constructor(options: LogCleanerOptions) {
@@ -217,7 +217,7 @@ export class LogCleaner {
         else rows.push(row);
       }
     }
-    // Logs that are not in the list any more are forgotten. If the configuration has changed meanwhile, all are.
+    // Keep only the results for logs that are still listed, and none if the configuration has changed meanwhile.
     if (this.checkResults === known) this.checkResults = checkResults;
     return rows;
   }
@@ -235,13 +235,13 @@ export class LogCleaner {
     return isSame && look.highWatermark === runtime.highWatermark(row) && nowMs < look.nextCheckMs;
   }
 
-  /** False if the node already cleans as many logs as it may. */
+  /** Returns false if all of the node's cleaner threads are in use. */
   private begin(row: PartitionRow): boolean {
     const { slots, clock } = this.options;
     const slot = slots.take(this.threads);
     if (slot < 0) return false;
     this.cleaning.add(row);
-    // Other logs do not wait because one fails: they are checked right after its first failure.
+    // After a log's first failure the other logs are checked immediately, so that it does not delay them.
     const isFirstTry = !this.tried.has(row);
     this.tried.set(row, clock.monotonicMs());
     this.visit(
@@ -304,7 +304,7 @@ export class LogCleaner {
     if (status === 'cleaned') {
       this.tried.delete(partition.identity.row);
       logger.info({ partition: name, cleanedOffset, bytesRead, bytesWritten, ms }, 'a log was cleaned');
-      // There may be more to clean at once.
+      // Check again immediately, since there may be more to clean.
       this.nextCheckMs = clock.monotonicMs();
     } else if (status === 'corrupt' || status === 'too-large') {
       this.uncleanable.set(partition.identity.row, partition.identity.topicGeneration);

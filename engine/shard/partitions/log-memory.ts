@@ -20,7 +20,7 @@ const partitionsPerStep = 256;
 
 type Environment = Pick<ShardEnvironment, 'clock' | 'logger'>;
 
-/** Holds a shard's indexes and producer state to the node's budgets (docs/decisions/0059 and 0060). */
+/** Keeps a shard's indexes and producer state within the node's budgets (docs/decisions/0059 and 0060). */
 export class LogMemory {
   readonly indexes: LoadedIndexes;
   readonly producers = new ProducerBudget();

@@ -31,7 +31,7 @@ export class PartitionMaintenance {
   private nextFlushCheckMs = 0;
   private flushCheckCount = 0;
   private nextIdleCheckMs: number;
-  /** Retention is going through logs that are not open; the next round waits for its end. */
+  /** Retention is visiting the closed logs. The next round waits until it has finished. */
   private isWalking = false;
   /** The configuration changed: the times planned for the next checks no longer hold. */
   private isPlanStale = false;
@@ -130,9 +130,9 @@ export class PartitionMaintenance {
   }
 
   /**
-   * Producers that lost their connections retry what was not acknowledged, up to five batches. A snapshot holds only
-   * one batch of each; the others are found only in the last part of the last segment. So a log with producers stays
-   * open for a while.
+   * Keeps a log with producers open for a while. After a disconnect, a producer retries up to five unacknowledged
+   * batches. A snapshot holds only its last one, and the others can be recovered only from the tail of the last
+   * segment.
    */
   private keepForRetries(partition: Partition): void {
     const isCrowded = this.replicas.liveCount > maintenanceLimits.livePartitions;

@@ -16,7 +16,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   brokerEpoch(): Offset;
   settings(): FetcherSettings;
   readonly quota: ReplicationQuota;
-  /** How many fetchers this thread has for each leader, if none of them gets too many partitions. */
+  /** The number of fetchers per leader on this thread. More are added if a fetcher would get too many partitions. */
   fetchersPerLeader(): number;
   /** Whether the broker responds to a waiting fetch at once when another request follows it. */
   canInterruptFetch(leader: NodeId): boolean;
@@ -35,10 +35,10 @@ interface Following {
 }
 
 /**
- * The fetchers of one shard: some for each broker that leads partitions which this shard follows. A fetcher asks again
- * only when it has appended a whole response. So replicas outside the ISR have fetchers of their own, and producers
- * with acks=all do not wait while these catch up, as in a reassignment. Each log directory has its own too, so that a
- * slow disk does not hold up the others.
+ * A shard's fetchers: one or more for each broker that it replicates from. A fetcher sends its next request only after
+ * appending the whole response. Out-of-sync replicas therefore get separate fetchers, so that acks=all producers do not
+ * wait while they catch up, as in a reassignment. So does each log directory, so that a slow disk does not delay the
+ * others.
  */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;

@@ -26,12 +26,12 @@ export type SendPiece = (
 ) => void;
 
 /**
- * A Produce request that is sent in pieces, for one of these reasons: it lies on the heap, because it is larger than
- * any chunk or none was free; it names more batches than a descriptor may; or there is no chunk to list them in.
+ * A Produce request that is sent in pieces. That happens if it is on the heap (it exceeds the largest chunk, or none
+ * was free), if it has more batches than a descriptor allows, or if no chunk is free to list them.
  *
- * Pieces fit chunks. If there is no chunk for a piece, its batches go one by one, from where they lie or through the
- * oversize region. While the request is in flight, no other request of this thread starts, so that none overtakes it.
- * It must not wait for memory, which may be held by requests that wait for it.
+ * Each piece fits in a chunk. If none is free, the piece's batches are sent one by one, in place or through the
+ * oversize region. Meanwhile no other request of this thread starts, so none overtakes it. It must therefore never wait
+ * for memory, which those requests may be holding.
  */
 export class ProduceInPieces {
   private readonly mesh: Mesh;

@@ -21,9 +21,9 @@ export interface ResultSender {
 }
 
 /**
- * The results of another thread's request. Most waits for replicas are short, and one response costs less than two, so
- * a few requests of each thread wait without a response, keeping their credit and their memory. Further ones get a
- * response before the wait, because it may be long and the thread has other requests to send.
+ * The results of another thread's request. Replication waits are usually short, and one response is cheaper than two,
+ * so the first few requests of each thread are answered only after the wait, keeping their credit and memory. Further
+ * requests are answered before the wait, since it may be long and the thread has more to send.
  */
 class PeerResults {
   protected readonly sender: ResultSender;

@@ -39,12 +39,12 @@ interface WrittenBatch {
 }
 
 /**
- * What is left of a request whose owner has responded while batches still wait for replicas. It holds no credit and no
- * memory of an arena.
+ * The remaining state of a request whose owner has responded while batches still await replication. It holds no credit
+ * and no arena memory.
  */
 interface WrittenProduce {
   readonly call: ProduceCall;
-  /** The waiting batches, by the owner's number of the entry. */
+  /** The waiting batches, by their entry index on the owner. */
   readonly batches: Map<number, WrittenBatch>;
 }
 
@@ -299,7 +299,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     if (sent.chunk !== oversizeChunk) this.mesh.arena.release(sent.chunk, link.thread);
   }
 
-  /** One batch of a request failed after it was written, or all batches that were left are replicated. */
+  /** Called when one written batch of a request has failed, or all its remaining batches are replicated. */
   private waitEnded(link: Link, words: Int32Array, position: number): void {
     const at = position + descriptorWord.argument;
     const [wait, tag, code] = [words[at]!, words[at + 1]!, words[at + 2]!];

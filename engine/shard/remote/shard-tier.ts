@@ -82,7 +82,7 @@ export class ShardTier {
     this.serveOwned(services.raiseLogStart, ({ offset, ...term }, reply) => {
       this.leading(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);
-        // Followers are not waited for: one that becomes the leader finds the log start in the catalog.
+        // There is no need to wait for followers: a new leader finds the log start offset in the catalog.
         else partition.deleteRecordsBefore(offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
       });
     });
@@ -112,7 +112,7 @@ export class ShardTier {
     this.imageOffset = delta.imageOffset;
     const changes = delta.lead.length + delta.topicConfigs.length + delta.removedTopics.length;
     if (changes === 0 && !delta.hasNewTopics && delta.brokerConfigs === null) return;
-    // A thread that is not running checks everything when it starts.
+    // A failure is harmless, because the remote thread checks everything when it starts.
     this.link.ask(services.somethingChanged, null, () => {});
   }
 

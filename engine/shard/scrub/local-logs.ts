@@ -6,7 +6,7 @@ import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardResponse } from '../partitions/shard-requests.ts';
 import type { DescribeSegmentsRequest, RepairLogRequest } from './replica-scrubs.ts';
 
-/** A request is repeated, because its replica may be on its way to another shard. */
+/** Requests are retried, because the replica may be moving to another shard. */
 const maxAttempts = 3;
 const retryMs = 100;
 

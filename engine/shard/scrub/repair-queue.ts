@@ -8,7 +8,7 @@ import { type LocalLogs, type LogName, nameOf } from './local-logs.ts';
 
 const firstBackoffMs = 1000;
 const maxBackoffMs = 600_000;
-/** With more suspected offsets, the whole log is verified. */
+/** Above this many suspect offsets, the whole log is verified. */
 const maxSuspects = 32;
 const maxResolved = 100;
 

@@ -21,7 +21,7 @@ import type { BrokerCalls } from '../broker-calls.ts';
 export const segmentsPerResponse = 64;
 const maxOutcomes = 200;
 const fetchBytes = 1024 * 1024;
-/** These versions name topics by ID. */
+/** This version identifies topics by ID. */
 const fetchCodecs = {
   apiKey: apiKey.Fetch,
   lowestVersion: 13,
@@ -119,7 +119,10 @@ export class ReplicaScrubs {
     });
   }
 
-  /** Every release, and Apache Kafka, serves the replica ID of kafka-replica-verification.sh from followers too. */
+  /**
+   * Uses the replica ID of kafka-replica-verification.sh, which followers serve too, in all Millrace releases and in
+   * Apache Kafka.
+   */
   private fetch({ identity, isOnline }: Partition, node: number, offset: number): Promise<FetchedCopy | null> {
     const { calls } = this.options;
     if (calls === undefined || !isOnline) return Promise.resolve(null);

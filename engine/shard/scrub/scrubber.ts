@@ -30,7 +30,7 @@ export class Scrubber {
   private isClosed = false;
   private isSaving = false;
   private saveAtMs = Number.POSITIVE_INFINITY;
-  /** An operator's command has until then to fetch the result of its pass. */
+  /** The result of a requested pass is kept until this time, so that the operator's command can fetch it. */
   private keptUntilMs = 0;
 
   constructor(options: ScrubberOptions) {
@@ -39,7 +39,7 @@ export class Scrubber {
     this.repairs = new RepairQueue({ ...options, changed: () => this.saveWithin(0) });
   }
 
-  /** The broker's logs have been found. */
+  /** Called once the broker's logs have been located. */
   start(): void {
     this.loading ??= this.load().catch(this.options.fatal);
   }

@@ -27,7 +27,7 @@ export interface ShardShareStateOptions {
   cluster(): ClusterView;
 }
 
-/** After an attempt to create the state topic, the next waits this long. */
+/** The minimum interval between attempts to create the state topic. */
 const creationPauseMs = 1000;
 
 /** The share coordinators of a shard's partitions of `__share_group_state`, and its client of all coordinators. */

@@ -18,7 +18,7 @@ type Done = (result: StateResult) => void;
 export interface StateClientOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
-  /** Runs an action after the events that are waiting now. A timer would take a millisecond. */
+  /** Defers an action until after the pending events. A timer would add a millisecond. */
   readonly defer: (run: () => void) => void;
   /** Null while the state topic does not exist; negative while there is no coordinator. */
   coordinatorOf(key: ShareKey): NodeId | null;
@@ -101,7 +101,7 @@ export class StateClient implements ShareStateService {
     this.options.askHere(steps, done);
   }
 
-  /** Nothing is sent any more. */
+  /** Stops sending requests. */
   close(): void {
     this.isClosed = true;
   }

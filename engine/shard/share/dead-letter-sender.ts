@@ -15,7 +15,7 @@ import { readPage } from './read-page.ts';
 
 const firstRetryMs = 100;
 const longestRetryMs = 5_000;
-/** Longer than a failover, so that a best-effort topic loses nothing in one. */
+/** Longer than a failover takes, so that a failover drops no dead letters for a best-effort topic. */
 const dropAfterMs = 30_000;
 /** The limits of one write, and of the read for it. */
 const maxLetters = 1_000;
@@ -141,7 +141,7 @@ export class DeadLetterSender {
     this.write(topic, due, at < bytes.length ? next : pageEnd, copies);
   }
 
-  /** Writes the first of the dead letters below `upTo`. */
+  /** Writes as many of the dead letters below `upTo` as one write allows. */
   private write(
     topic: string,
     due: readonly DeadLetterRange[],

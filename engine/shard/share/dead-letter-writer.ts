@@ -97,7 +97,7 @@ export class DeadLetterWriter {
     };
     if (builder.sizeBytes - batchHeaderBytes <= maxBytes) send(builder.build(checksum));
     else {
-      // Its producer may have compressed the record too. All clients can read gzip.
+      // The original record may have fit only because its producer compressed it. All clients can read gzip.
       const failed = (error: unknown): void => done(`a dead letter could not be compressed: ${error}`);
       builder.buildCompressed(checksum, compression, compressionCodec.gzip).then(send, failed);
     }

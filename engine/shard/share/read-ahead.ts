@@ -28,7 +28,7 @@ const minTrimmedBytes = 1024;
 
 const cursor = new RecordCursor();
 
-/** The read-aheads of a shard. When they hold too much, those that were filled longest ago are emptied. */
+/** A shard's read-ahead buffers. When they exceed their memory limit, the least recently filled ones are emptied. */
 export class ReadAheads {
   private readonly filled = new Map<ReadAhead, number>();
   private keptBytes = 0;
@@ -68,8 +68,8 @@ export class ReadAheads {
 }
 
 /**
- * The part of a log from which a share partition hands out records. Members take little at a time, often less than a
- * batch, so one read serves many fetches. The bytes never change, and responses refer to them.
+ * The buffered part of a log from which a share partition delivers records. Members often acquire less than a batch at
+ * a time, so one read serves many fetches. The bytes are immutable, because responses refer to them.
  */
 export class ReadAhead {
   batches = new Batches();

@@ -15,9 +15,7 @@ export interface Page {
   readonly upTo: number;
   readonly bytes: Uint8Array;
   readonly aborted: readonly AbortedTransaction[];
-  /**
-   * Control batches are placeholders for delayed records here. They are skipped, so that each does not wake a member.
-   */
+  /** Whether control batches may be placeholders for delayed records. They are skipped, so that they wake no member. */
   readonly hidesControl: boolean;
 }
 

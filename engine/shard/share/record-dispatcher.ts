@@ -53,7 +53,7 @@ export class RecordDispatcher {
     return first < log.localLogStartOffset ? Number.POSITIVE_INFINITY : log.bytesBetween(first, this.bound());
   }
 
-  /** Serves fetches in their order. False: it waits for a read, and calls `resume` after it. */
+  /** Serves the queued fetches in order. Returns false if it must wait for a read, after which it calls `resume`. */
   dispatch(): boolean {
     const { records, queue, partition, clock } = this.options;
     const { logStartOffset } = partition.log;

@@ -122,14 +122,14 @@ export class SharePartitionLeader implements FetchSource {
     return this.loaded?.records;
   }
 
-  /** No member uses it and nothing is in flight. In this state an administrator may change the group's offsets. */
+  /** The share partition has no members and nothing in flight, so an administrator may change the group's offsets. */
   get isAbandoned(): boolean {
     const { loaded, queue } = this;
     if (queue.memberCount > 0 || loaded === undefined) return false;
     return loaded.state.isIdle && !loaded.letters.isSending && loaded.records.count(recordState.acquired) === 0;
   }
 
-  /** It is abandoned and has no state that exists only in memory, so it can be dropped. */
+  /** The share partition is abandoned and has no memory-only state, so it can be dropped. */
   private get isEvictable(): boolean {
     const { records } = this;
     return this.isAbandoned && records!.count(recordState.paused) + records!.count(recordState.deadLetter) === 0;
@@ -142,7 +142,9 @@ export class SharePartitionLeader implements FetchSource {
     this.queue.join(memberId);
   }
 
-  /** False: the member's next fetch must visit the partition, because it has records or something else to do. */
+  /**
+   * Returns false if the member's next fetch must visit the partition, because it has records or other pending work.
+   */
   watchIfIdle(watch: ShareWatch, memberId: string): boolean {
     const { loaded } = this;
     if (loaded === undefined || this.outcome !== undefined || this.isOpening || !this.queue.has(memberId)) return false;

@@ -46,7 +46,7 @@ export interface StoredStateOptions {
 /** A lower bound for the stored state. It holds unless an administrator has replaced the state. */
 interface Known {
   readonly startOffset: number;
-  /** No stored batch reaches this offset. */
+  /** All stored batches end before this offset. */
   readonly batchesEnd: number;
 }
 

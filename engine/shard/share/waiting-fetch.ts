@@ -41,7 +41,9 @@ export class FetchQueueEntry {
     this.source.offer(this);
   }
 
-  /** The partition has nothing more for now. `isOpen`: it would hand out records if it had any. */
+  /**
+   * Called when the partition has no more records for now. `isOpen` means that it would deliver records if it had any.
+   */
   settle(isOpen: boolean): void {
     if (this.isAsked) this.fetch.askedCount -= 1;
     this.isAsked = false;
@@ -73,14 +75,14 @@ export function refusedDelivery(index: number, errorCode: number, errorMessage: 
 }
 
 /**
- * The part of a ShareFetch that concerns one shard. It waits in the queue of each of its ready partitions.
+ * One shard's part of a ShareFetch. It waits in the queue of each of its ready partitions.
  *
  *     waiting -> due -> over
  *
- * It is due when a partition has served it or its wait has expired, and over when the other partitions have added what
- * they have. Invariants:
+ * It is due once a partition has served it or its wait has expired, and over once the other partitions have added their
+ * records. Invariants:
  * - It responds exactly once, and is in no queue afterwards.
- * - A partition delivers records to it at most once, and never after it is over, when they would stay locked without
+ * - Each partition delivers to it at most once, and never after it is over: such records would stay locked without
  *   reaching the member.
  */
 export class WaitingFetch {

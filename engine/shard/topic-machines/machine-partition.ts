@@ -35,7 +35,7 @@ export interface MachinePartitionOptions<
   readonly lost: (partition: MachinePartition<Call, Reply, Rec, Message, Machine>, error?: unknown) => void;
 }
 
-/** A longer sleep is split. */
+/** Longer delays are split into several timers. */
 const longestSleepMs = 24 * 60 * 60 * 1000;
 
 /** Large enough for a batch with one committed offset. */
@@ -59,7 +59,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   readonly options: MachinePartitionOptions<Call, Reply, Rec, Message, Machine>;
   readonly machine: Machine;
   isLoaded = false;
-  /** Topics that were deleted while the partition was read. */
+  /** Topics that were deleted while the partition was loading. */
   private deletedTopics: DeletedTopic[] = [];
   /** Transactions that ended meanwhile: their markers may come after the range that is loaded. */
   private endedTransactions: { readonly producerId: bigint; readonly isCommitted: boolean }[] = [];
@@ -188,7 +188,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     if (partition.mayDeleteRecords) partition.deleteRecordsBefore(offset, 0, () => {});
   }
 
-  /** An append may end at once and cause more effects. */
+  /** Loops, because an append may complete synchronously and cause more effects. */
   private settle(): void {
     if (this.isSettling) return;
     this.isSettling = true;
@@ -256,7 +256,10 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     return builder;
   }
 
-  /** Wakes at the next deadline. Sessions are extended all the time: waking too early costs less than a new timer. */
+  /**
+   * Sets the timer for the next deadline. Sessions are extended constantly, and waking early is cheaper than resetting
+   * the timer each time.
+   */
   private sleep(): void {
     const atMs = this.machine.nextDeadlineMs;
     if (this.isOver || !this.isLoaded || atMs >= this.wakesAtMs) return;

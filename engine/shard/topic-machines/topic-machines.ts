@@ -40,17 +40,17 @@ export interface MachineRequest<Call> {
 }
 
 /**
- * One machine for each partition of an internal topic that this shard owns and this node leads. A partition with a log is
- * read first: in the background once this node leads it, and at once when a call comes.
+ * One state machine for each internal topic partition that this shard owns and this node leads. A partition with a log
+ * must be loaded first: in the background after an election, or immediately if a call arrives.
  */
 export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
   private readonly kind: MachineKind<Call, Reply, Rec, Message, Machine>;
   private readonly options: TopicMachinesOptions;
   private readonly topicHash: number;
   private readonly kept = new Map<PartitionRow, Kept<Call, Reply, Rec, Message, Machine>>();
-  /** Partitions to read when others are done, oldest first, with the topics that are deleted meanwhile. */
+  /** Partitions waiting to be loaded, oldest first, each with the topics deleted meanwhile. */
   private readonly queue = new Map<PartitionRow, DeletedTopic[]>();
-  /** Partitions that could not be read, and when (monotonic) to try again. */
+  /** Partitions that failed to load, with the monotonic time of the next attempt. */
   private readonly failed = new Map<PartitionRow, number>();
   private inBackground = 0;
   private isClosed = false;
@@ -172,7 +172,9 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     }
   }
 
-  /** Creates the machine of a partition, and begins to read the partition if it has a log. Null: the log cannot be used. */
+  /**
+   * Creates a partition's state machine, and starts loading its log if it has one. Returns null if the log is unusable.
+   */
   private load(row: PartitionRow, ended: () => void): Kept<Call, Reply, Rec, Message, Machine> | null {
     const { replicas, clock, checksum, compression, logger, config } = this.options;
     const { partitions, runtime } = replicas.metadata;

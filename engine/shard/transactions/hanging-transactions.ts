@@ -26,7 +26,7 @@ interface Open {
   readonly firstOffset: number;
   /** The monotonic time at which the transaction was first seen here. */
   readonly sinceMs: number;
-  /** At the last search, its coordinator did not know it. */
+  /** The transaction was unknown to its coordinator at the last search. */
   isSuspect: boolean;
 }
 
@@ -109,7 +109,7 @@ export class HangingTransactions {
       row,
       topicGeneration,
       producerId: BigInt(producerId),
-      // With a higher epoch, the producer's next transaction would be refused.
+      // Keep the epoch, since bumping it would fence the producer's next transaction.
       producerEpoch: entry.epoch,
       isCommit: false,
       coordinatorEpoch: Math.max(entry.coordinatorEpoch, 0),

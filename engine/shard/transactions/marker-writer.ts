@@ -14,7 +14,7 @@ import type { MessageSource } from '../topic-machines/machine-kind.ts';
 export interface MarkerWriterOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
-  /** Runs an action after the events that are waiting now. A timer would take a millisecond. */
+  /** Defers an action until after the pending events. A timer would add a millisecond. */
   readonly defer: (run: () => void) => void;
   readonly metadata: SharedMetadata;
   /** Undefined on a single node. */
@@ -47,7 +47,7 @@ interface PendingRequest {
 
 const codecs = { apiKey, lowestVersion, highestVersion, encode, decode };
 
-/** With these codes another coordinator has ended the transaction, or is about to. */
+/** These errors mean that another coordinator has completed the transaction, or is about to. */
 const isOutdated: ReadonlySet<number> = new Set([
   errorCode.INVALID_PRODUCER_EPOCH,
   errorCode.TRANSACTION_COORDINATOR_FENCED,

@@ -19,7 +19,7 @@ import {
 import type { Init } from '../../protocol/types.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 
-/** For each producer id, the partitions that its coordinator has in its transaction. */
+/** The partitions in each producer ID's transaction, according to its coordinator. */
 export type CoordinatedPartitions = ReadonlyMap<bigint, ReadonlySet<string>>;
 
 export interface TransactionSearchOptions {

@@ -205,7 +205,7 @@ export class PageReads {
         readsCommitted,
         into: read.into,
       };
-      // The remote thread is starting, or starting again.
+      // There is no response while the remote thread is starting or restarting.
       this.link.ask(pageService, request, (_error, response) => ended(response ?? { error: 'loading' }));
     } else ended({ error: 'absent' });
     hasReturned = true;
@@ -233,7 +233,7 @@ export class PageReads {
 
   private storePage(read: Read, { bytes, upTo, hasDelayMarks, aborted }: ReadPage): void {
     const { partition, of, maxBytes, runBytes } = read;
-    // The first batch may have been too large for that memory.
+    // The page is not in the read's shared buffer if its first batch was too large for it.
     const into = bytes.buffer instanceof SharedArrayBuffer ? read.into : null;
     if (into !== null) read.into = null;
     const page: Page = {
@@ -332,7 +332,7 @@ function readOf({ reads }: PartitionPages, offset: number, readsCommitted: boole
   return undefined;
 }
 
-/** All transactions below the last stable offset are decided, so the aborted ones of such a page never change. */
+/** All transactions below the last stable offset are complete, so the aborted list of a page below it never changes. */
 function boundOf({ log }: Partition, readsCommitted: boolean): number {
   return readsCommitted ? log.lastStableOffset : log.highWatermark;
 }

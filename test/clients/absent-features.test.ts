@@ -14,7 +14,7 @@ import { absentRequests } from '../support/samples/absent-requests.ts';
 /** Transactions, quotas and the share coordinator cannot be switched off. */
 const otherResponses = /Txn|Transactions$|ShareGroupState|AlterClientQuotas|AlterUserScram/;
 
-test('absent features get the same responses as from Apache Kafka without them', async (t) => {
+test('requests for unsupported features get the same responses as from Apache Kafka with those features off', async (t) => {
   if (!requireApacheKafka(t)) return;
   const off = ['group.version', 'share.version', 'streams.version'].flatMap((name) => ['--feature', `${name}=0`]);
   const properties = { 'group.coordinator.rebalance.protocols': 'classic' };

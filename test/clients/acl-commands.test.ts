@@ -57,7 +57,7 @@ const lines: readonly Line[] = [
   '--bootstrap-controller localhost:1 --list',
 ].map(anyOrder);
 
-test("kafka-acls prints and does the same as Apache Kafka's", async (t) => {
+test("kafka-acls has the same output and effects as Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());

@@ -24,7 +24,7 @@ async function briefly(t: TestContext, claim: string) {
   return { runs: parseLines(readFileSync(results, 'utf8')), stdout, page };
 }
 
-test('two claims give a table, a page and result lines', async (t) => {
+test('measuring two claims produces a table, a page and result lines', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const { runs, stdout, page } = await briefly(t, 'transactions');
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('a claim with acks=1 waits for its followers', async (t) => {
   assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
 });
 
-test('the list has every claim, and a wrong name gives one line and status 2', async () => {
+test('every claim is listed, and an unknown name exits with a one-line error and status 2', async () => {
   const { code, stdout } = await claims('--list');
   assert.equal(code, 0);
   assert.match(stdout, /^claim growth$[\s\S]*^claim growth disk$/m);

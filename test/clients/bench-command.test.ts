@@ -274,7 +274,7 @@ test('a cluster error is reported in one line, and leaves no topic behind', asyn
   await untilNoTopics();
 });
 
-test('the growth of another cluster stops at the latency limit', async () => {
+test('the partition count on an external cluster stops growing at the latency limit', async () => {
   const { measurements, warnings } = await reportOf(`partitions 100 --max-latency 0 -s ${server}`);
   assert.deepEqual(
     measurements.map(({ partitionCount }) => partitionCount),

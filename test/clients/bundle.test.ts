@@ -12,7 +12,7 @@ import { startMillrace } from '../support/nodes/millrace.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
-test('a bundle serves, its background jobs included', async (t) => {
+test('a bundled node serves clients and runs its background jobs', async (t) => {
   if (!requireKcat(t)) return;
   const outdir = join(root, '.cache', `bundle-${process.pid}`);
   t.after(() => rmSync(outdir, { recursive: true, force: true }));

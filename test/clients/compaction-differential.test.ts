@@ -141,7 +141,7 @@ function assertSame(ours: readonly Uint8Array[], apache: readonly Uint8Array[]):
   assert.deepEqual(ours.filter((batch) => !isOursAlone(batch)).map(describe), apache.map(describe));
 }
 
-test("the same log cleaned here and by Apache Kafka's cleaner holds the same batches", async (t) => {
+test("Millrace's cleaner and Apache Kafka's produce the same batches", async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = await filledRoot(t, fillFromModel);
   const before = batchesIn(root);
@@ -159,7 +159,7 @@ test("the same log cleaned here and by Apache Kafka's cleaner holds the same bat
   assert.ok(ourBatches.length - apacheBatches.length < 10);
 });
 
-test("a log of the old formats cleaned here and by Apache Kafka's cleaner holds the same batches", async (t) => {
+test("Millrace's cleaner and Apache Kafka's produce the same batches from legacy formats", async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = await filledRoot(t, async (log) => {
     const batches = [...(await oldRecords(0, 0, 600, 70)), ...(await oldRecords(1, 600, 1200, 50))];

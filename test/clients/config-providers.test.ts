@@ -32,7 +32,7 @@ function randomTexts(home: string, count: number): string[] {
   return Array.from({ length: count }, () => Array.from({ length: 1 + random.below(4) }, piece).join(''));
 }
 
-test('values are filled in as by Apache Kafka, and refused only where it refuses or leaves a variable', async (t) => {
+test('variables resolve as in Apache Kafka, and are rejected only where it rejects them or leaves them unresolved', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const settings = providersIn(home);

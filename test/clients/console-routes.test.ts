@@ -50,7 +50,7 @@ async function lastRecords(topic: string, query: Record<string, string> = {}): P
   return before === undefined ? records : [...(await lastRecords(topic, { ...query, before })), ...records];
 }
 
-test('the last records are found before transaction markers', async () => {
+test('the last records are found even if transaction markers follow them', async () => {
   const writer = new TransactionWriter(client, 'wide');
   await writer.begin();
   const record = { topic: 'wide', key: null, value: Buffer.from('v'), headers: [] };

@@ -12,7 +12,7 @@ import { workWithQueues } from './console-queues.ts';
 const longName = 'a'.repeat(249);
 const markup = '<img src=x onerror=alert(1)>';
 
-test('from an empty broker to topics, records, groups, schemas and users', async (t) => {
+test('the console manages topics, records, groups, schemas and users, starting from an empty broker', async (t) => {
   const browser = await startBrowser(t);
   if (browser === null) return;
   const root = `http://127.0.0.1:${await freePort()}`;

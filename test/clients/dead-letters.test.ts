@@ -120,7 +120,7 @@ async function route(user: keyof typeof users, path: string, body?: object) {
   return JSON.parse(text);
 }
 
-test('letters with the same offset in a recreated topic are listed, replayed and purged separately', async () => {
+test('dead letters for the same offset of a recreated topic are listed, replayed and purged separately', async () => {
   await createQueue('jobs');
   await reject('jobs', 'old');
   await recreate('jobs');
@@ -133,7 +133,7 @@ test('letters with the same offset in a recreated topic are listed, replayed and
   assert.match(await millrace('group why jobs'), /Z +share +\d/);
 });
 
-test('a replayed record that fails at its old offset is a new letter, also after its source has lost it', async () => {
+test('a replayed record that fails at its old offset is a new dead letter, even after its source has lost it', async () => {
   await createQueue('equal');
   await reject('equal', 'ping');
   await recreate('equal');
@@ -145,7 +145,7 @@ test('a replayed record that fails at its old offset is a new letter, also after
   assert.deepEqual(await rowsOf('dlq purge dlq.equal --replayed'), [{ deleted: 1 }]);
 });
 
-test('a letter without a copy never replays the record of a recreated topic', async () => {
+test('a dead letter without a copy of its record never replays a record from a recreated topic', async () => {
   await createQueue('bare', { copies: false });
   await reject('bare', 'old');
   await recreate('bare');
@@ -176,7 +176,7 @@ async function writeOldNote(name: string): Promise<void> {
   await producer.send({ topic: '_millrace_replays', key: await oldNoteKey(name), value: name });
 }
 
-test('the note of an older release covers the letter that it replayed, and no other at that offset', async () => {
+test("an older release's replay note covers only the replayed dead letter, not others for the same offset", async () => {
   await createQueue('noted');
   await reject('noted', 'replayed');
   await writeLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'hidden');
@@ -195,7 +195,7 @@ test('the note of an older release covers the letter that it replayed, and no ot
   assert.equal((await readReplays(client, await client.admin.topic('dlq.noted'))).size, 0);
 });
 
-test('notes still count when the dead-letter topic comes back with a new id, but not for new letters', async () => {
+test('replay notes still apply to a dead-letter topic restored with a new ID, but not to new dead letters', async () => {
   for (const name of ['restored', 'upgraded']) {
     await createQueue(name);
     await reject(name, 'sent');
@@ -216,7 +216,7 @@ test('notes still count when the dead-letter topic comes back with a new id, but
   }
 });
 
-test('a replay refuses the targets of forged letters, names them, and sends the genuine letter', async () => {
+test('a replay rejects and names the targets of forged dead letters, and sends the genuine one', async () => {
   await createQueue('team');
   await createQueue('payments');
   await create('payments.retry', { 'millrace.retry.pauses.ms': '1', [nameKey]: 'dlq.payments' });
@@ -271,7 +271,7 @@ test('a replay refuses the targets of forged letters, names them, and sends the 
   assert.deepEqual(await valuesIn('team'), ['genuine', 'genuine', 'forged']);
 });
 
-test('a team that may read a topic cannot have a replay write its own content there', async () => {
+test('a user with only Read on a topic cannot write to it through a replay', async () => {
   await createQueue('prices');
   await createAcls(client, [rule('Read', 'prices'), rule('Write', 'dlq.prices')]);
   await reject('prices', 'genuine');
@@ -283,7 +283,7 @@ test('a team that may read a topic cannot have a replay write its own content th
   await millrace('dlq replay dlq.prices --all');
 });
 
-test('writers of dead letters are compared with those of the target by pattern, host and denial', () => {
+test('write ACLs on the dead-letter topic and the target are compared by pattern, host and denial', () => {
   const forger = (...rules: ReturnType<typeof rule>[]) => forgerAmong(rules, 'dlq.a', 'a');
   const [everyone, prefixed] = [{ principal: 'User:*' }, { patternType: aclPattern.prefixed }];
   const denial = rule('Write', 'a', { permissionType: aclPermission.deny });
@@ -296,7 +296,7 @@ test('writers of dead letters are compared with those of the target by pattern, 
   assert.equal(forger(rule('Write', 'dlq.a'), rule('Write', 'a', { host: '10.0.0.1' })), 'User:alice');
 });
 
-test('a letter that its target does not take is named, and the others are sent once, compressed', async () => {
+test('a dead letter that its target rejects is reported, and the others are sent once, compressed', async () => {
   await createQueue('sizes', { configs: { 'max.message.bytes': '20000' } });
   await startGroup('sizes');
   const large = 'x'.repeat(1_500_000);
@@ -318,7 +318,7 @@ test('a letter that its target does not take is named, and the others are sent o
   assert.deepEqual(seen, ['first', 'second', large, 'last']);
 });
 
-test('a user without Write on one target replays the other letters, and sees which topics are left out', async () => {
+test('a user without Write on one target replays the other dead letters, and sees which topics were skipped', async () => {
   await create('dlq.shared', takesLetters);
   for (const name of ['mine.retry', 'theirs.retry']) {
     await create(name, { 'millrace.retry.pauses.ms': '1', [nameKey]: 'dlq.shared' });

@@ -99,7 +99,7 @@ test("the manual's example file is previewed and applied, and a second run chang
   assert.deepEqual(await applied(manual, '--prune'), []);
 });
 
-test('only a password that differs is written', async () => {
+test('a password is written only if it has changed', async () => {
   process.env.SHOP_PASSWORD = 'second';
   assert.deepEqual(await applied(manual), ['~ user shop']);
   assert.ok(await authenticates('second'));
@@ -118,7 +118,7 @@ test('a topic gets partitions, replicas and settings in any spelling', async () 
   assert.match(await exported(), /orders:\n +partitions: 8\n +replication: 3\n/);
 });
 
-test('nothing is changed if the cluster refuses a part', async () => {
+test('nothing is changed if the cluster rejects any of the changes', async () => {
   const before = await exported();
   const errors: [string, RegExp][] = [
     ['topics: {new: , orders: {partitions: 2}}', /has 8 partitions and cannot shrink to 2/],

@@ -110,7 +110,7 @@ test('share group dead letters are listed, shown, replayed once and purged, with
   assert.equal((await readReplays(client, await client.admin.topic('dlq.jobs'))).size, 0);
 });
 
-test('replays that run at the same time send each letter once', async () => {
+test('concurrent replays send each dead letter once', async () => {
   await client.admin.createTopic({ name: 'many', partitions: 1 });
   await client.admin.createTopic({ name: 'dlq.many', partitions: 1, configs: takesLetters });
   const values = Array.from({ length: 600 }, (_, index) => `v${index}`);

@@ -14,7 +14,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const values = (records: readonly { readonly value: string | null }[]) => records.map(({ value }) => value).sort();
 
-test('ten brokers side by side each have their own records', async () => {
+test('ten concurrent brokers keep their records separate', async () => {
   await Promise.all(
     Array.from({ length: 10 }, async (_, index) => {
       await using broker = await startBroker({ topics: { orders: { partitions: 3 } } });
@@ -125,7 +125,7 @@ test("a controller's port is reserved once chosen, so that no broker can get it"
   }
 });
 
-test('bad options are refused with a sentence that names them', async () => {
+test('invalid options are rejected by name', async () => {
   const refused = (options: Parameters<typeof startBroker>[0], sentence: RegExp) =>
     assert.rejects(startBroker({ logLevel: 'silent', ...options }), sentence);
   await refused(

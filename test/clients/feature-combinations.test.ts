@@ -183,7 +183,7 @@ test('a concurrent drain, backup and produce load neither lose nor duplicate rec
   assert.match(await millrace.run(`apply ${file} --prune --dry-run`), /The cluster is as declared/);
 });
 
-test('a restore recovers delivered and waiting records, and the topics can be balanced', async () => {
+test('a restore recovers delivered and still delayed records, and the topics can be balanced', async () => {
   await millrace.run(`backup create --to ${backups}`);
   for (const topic of names) await client.admin.deleteTopic(topic);
   await cluster.informed();

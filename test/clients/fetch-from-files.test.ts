@@ -51,7 +51,7 @@ test('kcat and a Java consumer get what was produced, in large responses', async
   assert.ok(read.stdout === text, `${read.stdout.length} of ${text.length} characters\n${read.stderr}`);
 });
 
-test('a slow reader gets all of the segments that are deleted meanwhile', onLinux, async (t) => {
+test('a slow reader gets its whole response even if the segments are deleted meanwhile', onLinux, async (t) => {
   const properties = { ...oneShard, 'log.retention.check.interval.ms': '200' };
   const node = await startMillrace({ properties }, t);
   await createTopic(node.port, river, riverPartitions, { configs: riverSegments });
@@ -67,7 +67,7 @@ test('a slow reader gets all of the segments that are deleted meanwhile', onLinu
   await until(() => namelessSegments(node.pid) === 0, 'no deleted file is held any more');
 });
 
-test('a slow reader gets all of the segments that are compacted meanwhile, as they were', onLinux, async (t) => {
+test('a slow reader gets the original records even if the segments are compacted meanwhile', onLinux, async (t) => {
   const properties = { ...oneShard, 'log.cleaner.backoff.ms': '200' };
   const node = await startMillrace({ properties }, t);
   // Nothing is cleaned before the reader has asked.
@@ -86,7 +86,7 @@ test('a slow reader gets all of the segments that are compacted meanwhile, as th
   await until(() => namelessSegments(node.pid) === 0, 'no replaced file is held any more');
 });
 
-test('a slow reader gets all of a log directory that fails meanwhile', onLinux, async (t) => {
+test('a slow reader gets its whole response even if the log directory fails meanwhile', onLinux, async (t) => {
   const home = tempDirFor(t);
   const [metadata, broken, sound] = ['metadata', 'broken', 'sound'].map((name) => join(home, name));
   const properties = { ...oneShard, 'log.dirs': `${broken},${sound}`, 'metadata.log.dir': metadata! };

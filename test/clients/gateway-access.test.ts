@@ -79,7 +79,7 @@ const publicRoutes = [
   '/contexts/{context}/schemas/types',
 ];
 
-test('every route that shows or changes something refuses callers without a name or with a wrong password', async () => {
+test('every route that reads or changes data rejects anonymous callers and wrong passwords', async () => {
   const page = (await (await fetch(`${root}/openapi.json`)).json()) as { paths: Record<string, object> };
   const routes = Object.entries(page.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => [method.toUpperCase(), path] as const),
@@ -127,7 +127,7 @@ test('ACLs determine what a caller may do', async () => {
   assert.deepEqual((await ask('bob:c', '/topics'))[1], []);
 });
 
-test('the console’s routes change users, permissions and quotas for callers that may do so', async () => {
+test("the console's routes change users, ACLs and quotas for authorized callers", async () => {
   const users = '/console/api/users';
   const carol = { name: 'carol', password: ' first', mechanism: 'SCRAM-SHA-512' };
   const quota = { entity: { user: 'carol', 'client-id': null }, limits: { producer_byte_rate: 1000 } };
@@ -305,7 +305,7 @@ test("failed authentications do not evict other users' sessions", async () => {
   assert.notEqual(await login('ada:a:b'), ada);
 });
 
-test('an address that other machines can reach needs callers that authenticate', async () => {
+test('an externally reachable address requires authentication', async () => {
   await assert.rejects(
     startMillrace({ properties: { 'millrace.http.listeners': 'http://0.0.0.0:0' } }),
     /millrace\.http\.listeners has http:\/\/0\.0\.0\.0:0, which other machines can reach/,

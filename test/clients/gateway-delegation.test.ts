@@ -208,7 +208,7 @@ test('a REST consumer belongs to its user, also after its first token has expire
   assert.match((await ask(second, `${consumer}/records?timeout=60000`)).text, /"offset":0/);
 });
 
-test('a REST consumer does not pass the permissions of its address to another one', { skip }, async () => {
+test('a REST consumer does not carry host-based permissions over to another address', { skip }, async () => {
   const team = basic('team');
   const records = `${await createConsumer(team, 'team', 'denied')}/records?timeout=60000`;
   assert.equal((await ask(team, records, { from: elsewhere })).status, 403);
@@ -306,14 +306,14 @@ async function login(next: string): Promise<Response> {
   return fetch(back.headers.get('location')!, { redirect: 'manual', headers });
 }
 
-test('a login leads only to pages of the console', async () => {
+test('a login redirects only to console pages', async () => {
   const paths = ['/.//other.example/x', '/a/..//other.example', '/./\\other.example', '//other.example'];
   for (const next of [...paths, `${root}//other.example`, `blob:${root}/x`, 'https://other.example'])
     assert.equal((await login(next)).headers.get('location'), '/', next);
   assert.equal((await login('/#/topics')).headers.get('location'), '/#/topics');
 });
 
-test('a token that brokers refuse ends the login on a page that says why', async () => {
+test('a login whose token the brokers reject ends on a page that explains why', async () => {
   provider.person = { audience: 'another' };
   const { status, headers, body } = await login('/');
   assert.deepEqual([status, headers.get('location'), headers.get('set-cookie')], [403, null, null]);

@@ -85,7 +85,7 @@ test('a list is complete with a wildcard ACL, unless a DENY makes an exception',
   }
 });
 
-test('commands say that they cannot see everything, and stop no broker that hidden partitions need', async () => {
+test('commands report hidden resources, and stop no broker that hidden partitions need', async () => {
   for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
     assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
@@ -203,7 +203,7 @@ inBrowser('a replay needs Write on its transactional ID and on the topic of repl
   await page.getByText(`You need Write on topic ${replaysTopic}`).waitFor();
 });
 
-test('with a broker down, commands name it, and nothing is concluded from what it coordinated', async () => {
+test('commands report a broker that is down, and draw no conclusions about the resources it coordinated', async () => {
   await using producer = client.producer();
   await producer.send({ topic: 'split', partition: 0, value: 'still here' });
   await nodes[2].kill();

@@ -199,7 +199,7 @@ function nodeFile(t: TestContext): { readonly file: string; readonly data: strin
   return { file, data };
 }
 
-test('a directory that Apache Kafka formatted starts here', async (t) => {
+test('Millrace starts on a directory that Apache Kafka formatted', async (t) => {
   if (!requireApacheKafka(t)) return;
   const tools = new ApacheTools();
   t.after(() => tools.close());
@@ -212,7 +212,7 @@ test('a directory that Apache Kafka formatted starts here', async (t) => {
   }
 });
 
-test('a directory that was formatted here starts under Apache Kafka', async (t) => {
+test('Apache Kafka starts on a directory that Millrace formatted', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const flags of Object.values(formats)) {
     const { file, data } = nodeFile(t);

@@ -74,7 +74,7 @@ test('a level that is set through the controller reaches every shard, and only t
   assert.deepEqual(threadsOf('admin'), new Set());
 });
 
-test('share groups and their partitions have metrics, up to the limit, which outlast their members', async (t) => {
+test('share group and share partition metrics are limited in number, and outlast the members', async (t) => {
   const { accept, release, reject } = acknowledgeType;
   await using client = await connect({ bootstrap: node.bootstrap });
   await client.admin.createTopic({ name: 'jobs', partitions: 4 });

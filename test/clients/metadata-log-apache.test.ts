@@ -94,7 +94,7 @@ async function compareFormats(t: TestContext, release: KafkaRelease, level: numb
   assert.deepEqual(keys(ours), keys(theirs));
 }
 
-test('a directory that the storage tool formatted starts here', async (t) => {
+test('Millrace starts on a directory that the storage tool formatted', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const data = join(home, 'data');
@@ -156,7 +156,7 @@ test('the dump tool and the shell read our log and our snapshots', async (t) => 
   assert.match(shell.stdout, /^2$/m, `${shell.stdout}${shell.stderr}`);
 });
 
-test('a metadata log goes from Apache Kafka to us and back', async (t) => {
+test('a metadata log moves from Apache Kafka to Millrace and back', async (t) => {
   if (!requireApacheKafka(t)) return;
   const data = join(tempDirFor(t), 'data');
   const before = await startApacheKafka({ logDirectory: data, clusterId });

@@ -116,7 +116,7 @@ longTest("Apache Kafka's brokers are measured, throttled, filled and drained", a
   await assertAllThere(millrace, writer);
 });
 
-test('under a supervisor, voters restart in turn, are replaced, and leave dead or alive', async (t) => {
+test('under a supervisor, voters are restarted in turn, replaced, and removed whether or not they are running', async (t) => {
   const properties = { 'controller.quorum.auto.join.enable': 'true', 'min.insync.replicas': '2' };
   const roles = (id: number) => (id === 5 ? 'controller' : 'broker,controller');
   const members = [1, 2, 3, 4, 5].map((id) => ({ id, properties, roles: roles(id) }) as const);

@@ -205,6 +205,6 @@ describe('the packed file', () => {
   });
 });
 
-test('the URL of the repository installs a broker too', async () => {
+test('installing from the repository URL also yields a broker', async () => {
   await serve(installPackage(`git+file://${root}`, process.execPath));
 });

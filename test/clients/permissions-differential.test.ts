@@ -99,7 +99,7 @@ test(`ACLs for topics, groups and transactional ids: the responses to ${firstCas
   if (both !== null) await compare(both, firstCases);
 });
 
-test('the audit logs agree: they have what the client attempted, and nothing that a response only leaves out', async (t) => {
+test('the audit logs agree: they record attempted operations, but not resources filtered from a response', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   // Both logs are in order, so all earlier rejections are there when they have the last one.

@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 const tools = new ApacheTools();
 after(() => tools.close());
 
-test('users keep exactly the permissions that a data directory of Apache Kafka has for them', async (t) => {
+test('users keep exactly the permissions stored in an Apache Kafka data directory', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const [asAdmin, asAlice] = ['admin', 'alice'].map((username) => {

@@ -88,7 +88,7 @@ test('auto-joining controllers become voters, and the quorum survives the loss o
   assert.equal((await describeQuorum(places[1]!.controllerPort).then((view) => view?.leaderId ?? 0)) === 1, false);
 });
 
-test('a non-voting controller logs commands that do make it a voter', async (t) => {
+test('a non-voting controller logs working commands for adding it as a voter', async (t) => {
   const nodes = await startDynamic(t, {});
   const places = nodes.map(({ place }) => place);
   const [first, , third] = nodes as [ClusterNode, ClusterNode, ClusterNode];

@@ -17,7 +17,7 @@ import { eventually, until } from '../support/nodes/until.ts';
 import { idOf, sampleSegment } from '../support/samples/tiered-segments.ts';
 import { keysIn } from '../support/worlds/store-contract.ts';
 
-test('The check finds missing objects and orphans, and removes only orphans', async (t) => {
+test('the check finds missing objects and orphans, and removes only orphans', async (t) => {
   const server = await startS3Server(t);
   if (server === null) return;
   t.after(() => server.stop());

@@ -56,7 +56,7 @@ class VerificationTool {
   }
 }
 
-test('kafka-replica-verification finds replicas equal while they are written, and one that lags', async (t) => {
+test('kafka-replica-verification finds replicas equal during writes, and detects a lagging one', async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [1, 2, 3].map((id) => ({ id, of: 'millrace', roles: 'broker,controller' }) as const);
   const cluster = await TestCluster.start(members, t);

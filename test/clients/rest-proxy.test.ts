@@ -134,7 +134,7 @@ const clusterId = async (): Promise<string> => String((await ask('GET', '/v3/clu
 
 testBodies({ broker: () => broker, root: () => root, ask, clusterId, committed });
 
-test('topics, configurations, brokers and groups are managed by version 3', async () => {
+test('the v3 API manages topics, configs, brokers and groups', async () => {
   const cluster = `/v3/clusters/${await clusterId()}`;
   const made = await ask('POST', `${cluster}/topics`, {
     topic_name: 'made',
@@ -255,7 +255,7 @@ test('an invalid request writes nothing', async () => {
   assert.equal(deleted.body.offsets![0]!.offset, 0);
 });
 
-test('a consumer reports a record that does not have its format, and reads all others', async () => {
+test('a consumer reports a record in the wrong format, and reads all others', async () => {
   await ask('POST', `/v3/clusters/${await clusterId()}/topics`, { topic_name: 'mixed', partitions_count: 1 });
   const path = '/consumers/mixed/instances/m';
   await ask('POST', '/consumers/mixed', { name: 'm', format: 'json', 'auto.offset.reset': 'earliest' });
@@ -267,7 +267,7 @@ test('a consumer reports a record that does not have its format, and reads all o
   assert.deepEqual(await read(), [{ topic: 'mixed', key: null, value: 3, partition: 0, offset: 2 }]);
 });
 
-test('a subscription that waited for the removal of its consumer is refused', async () => {
+test('a subscription queued behind the deletion of its consumer is rejected', async () => {
   await ask('POST', '/consumers/removed', { name: 'r' });
   const path = '/consumers/removed/instances/r';
   await ask('POST', `${path}/subscription`, { topics: ['orders'] });
@@ -427,7 +427,7 @@ test('the events of a topic with more than 1,000 partitions are sent for one par
   await one.body!.cancel();
 });
 
-test('the console learns that a cluster has no authorizer, and pages of other sites change no user', async () => {
+test('the console detects a cluster without an authorizer, and cross-site requests cannot change users', async () => {
   const { body } = await ask('GET', '/console/api/permissions');
   assert.deepEqual(body, { hasAuthorizer: false, isOpenWithoutRule: false, rules: [] });
   const user = JSON.stringify({ name: 'eve', password: 'x', mechanism: 'SCRAM-SHA-256' });

@@ -22,7 +22,7 @@ const ofApache = {
     'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler',
 };
 
-test('nodes of both programs authenticate with every mechanism, and continue after their sessions have ended', async (t) => {
+test('Millrace and Apache Kafka nodes authenticate with every mechanism, and continue after their sessions expire', async (t) => {
   if (!requireApacheKafka(t)) return;
   const oauth = await startOauthProvider(t);
   const urls = `${oauth.keysUrl},${oauth.tokenUrl}`;

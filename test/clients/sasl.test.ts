@@ -374,7 +374,7 @@ suite('SASL', () => {
     });
   });
 
-  test('CVE-2026-33558: DEBUG logs print SASL bytes, SCRAM/config/token requests', () => {
+  test('CVE-2026-33558: DEBUG logs contain no passwords, tokens or SCRAM keys', () => {
     assert.match(node.output(), /a client has authenticated/);
     assert.doesNotMatch(node.output(), /-secret|eyJ|storedKey|saltedPassword/);
   });

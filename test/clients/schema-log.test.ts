@@ -134,7 +134,7 @@ test('a topic that is recreated begins without schemas', async () => {
   assert.equal((await one.register('second')).id, 1);
 });
 
-test('a caller that may not create the topic is told so', async () => {
+test('a caller that is not authorized to create the topic gets an error that says so', async () => {
   const createTopic = async () => {
     throw new KafkaError(errorCode.TOPIC_AUTHORIZATION_FAILED, 'CreateTopics');
   };
@@ -190,7 +190,7 @@ test('a topic that has lost records, or has some in other partitions, is refused
   assert.match(await warningsOf('cut'), /lost its records before offset 2/);
 });
 
-test('a topic that becomes shorter than what was read is refused', async () => {
+test('a topic that is truncated below the offset already read is rejected', async () => {
   await using writer = open('shorter');
   await writer.register('first');
   // To a reader beyond the end, the log looks as it does after a truncation.

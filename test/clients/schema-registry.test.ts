@@ -106,7 +106,7 @@ test('an incompatible schema is rejected with the reason', async () => {
   assert.deepEqual(await ask('DELETE', '/config/orders-value'), [200, { compatibilityLevel: 'NONE' }]);
 });
 
-test('rules stay with a subject whose producers register the schema alone', async () => {
+test('a subject keeps its rules when producers register the schema without them', async () => {
   const ruleSet = { domainRules: [{ name: 'hide', type: 'ENCRYPT', mode: 'WRITEREAD', tags: ['PII'] }] };
   const versions = '/subjects/people-value/versions';
   const [, first] = await ask('POST', versions, { schema: record('ssn'), ruleSet });

@@ -82,7 +82,7 @@ async function run(script: string, host: Host, path = ''): Promise<CommandResult
   return ran;
 }
 
-test('the page on three nodes is followed step by step', async (t) => {
+test('the steps of the three-node guide work', async (t) => {
   if (!requireApacheKafka(t)) return;
   const all = await makeHosts(t);
   const hosts = all.slice(0, 3);

@@ -116,7 +116,7 @@ test('a tiered delayed record is delivered once', async () => {
   assert.deepEqual(offsets, [1, 2, 3]);
 });
 
-test('a store that fails gives a retriable error, and is read when it is back', async () => {
+test('a store outage returns a retriable error, and reads succeed once it ends', async () => {
   const root = join(store, readdirSync(store)[0]);
   const folder = join(root, readdirSync(root).find((name) => name.startsWith('lost-'))!);
   renameSync(folder, `${folder}.away`);

@@ -47,13 +47,13 @@ test('corruption of real files', async (t) => {
       timeoutMs: 120_000,
     });
 
-  await t.test('logs that were never scrubbed are not called healthy', async () => {
+  await t.test('logs that were never scrubbed are not reported as healthy', async () => {
     const { stdout } = await millrace('scrub status');
     assert.match(stdout, /has not completed a scrub/);
     assert.doesNotMatch(stdout, /No corruption/);
   });
 
-  await t.test('each byte of a batch header is found and repaired, on the leader and on the follower', async () => {
+  await t.test('any corrupt batch header byte is found and repaired, on leader and follower', async () => {
     for (let byte = 0; byte < batchHeaderBytes; byte++) {
       for (const id of [1, 2]) {
         flip(pathOf(id), at + byte, (byte + id) % 8);

@@ -157,7 +157,7 @@ test('requests in pieces of every size are handled as if they had arrived whole'
   );
 });
 
-test('a flood of connections beyond max.connections waits for room, and those within are served', async (t) => {
+test('connections beyond max.connections wait for a slot, while those within the limit are served', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '50' } });
   await createTopic(node.port, 'flood', 2);
   await until(() => node.node.counters().openConnections === 0);

@@ -68,7 +68,7 @@ async function batchOfZeros(valueMb: number): Promise<Uint8Array> {
   });
 }
 
-test('a small batch that inflates to more than a gigabyte is refused before it does', async () => {
+test('a small batch that would decompress to over a gigabyte is rejected before it does', async () => {
   await createTopic(node.port, 'inflated', 1);
   const inflatedMb = 1500;
   const records = await batchOfZeros(inflatedMb);

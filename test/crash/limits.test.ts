@@ -50,7 +50,7 @@ test('a node stops while connections wait', async (t) => {
   await Promise.all([client!.closed, late.closed]);
 });
 
-test('max.connections and max.connections.per.ip, and their change without a restart', async (t) => {
+test('max.connections and max.connections.per.ip are enforced, and can be changed without a restart', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '5' } });
   const clients = await connected(node, 4);
   const again = await connected(node, 1);
@@ -82,7 +82,7 @@ test('the inter-broker listener accepts connections even when clients are at the
   for (const client of [...clients, late, broker]) client.close();
 });
 
-test('connections that are made faster than max.connection.creation.rate wait for their turn, and none is lost', async (t) => {
+test('connections above max.connection.creation.rate are throttled, and none is dropped', async (t) => {
   const node = await EmbeddedNode.start(t, {
     properties: { 'max.connection.creation.rate': '2', 'quota.window.num': '1' },
   });

@@ -50,7 +50,7 @@ test('retention by size and by time applies as soon as it is set, and after a re
   await eventually(() => names(node, 'asleep-0').filter((name) => name.endsWith('.log')).length === 1, 'asleep or not');
 });
 
-test('a segment is rolled when segment.ms is over', async (t) => {
+test('a segment rolls when segment.ms has elapsed', async (t) => {
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('rolling', 1, { configs: { 'segment.ms': '1' } });

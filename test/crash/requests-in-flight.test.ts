@@ -148,7 +148,7 @@ test('connections are spread evenly over the shards, however the kernel distribu
   }
 });
 
-test('one Produce and one Fetch that name 10,000 partitions', async () => {
+test('a single Produce or Fetch can cover 10,000 partitions', async () => {
   // Two topics make up the 10,000, because one request can create only a limited number of partitions.
   const count = 5000;
   for (const topic of ['wide-a', 'wide-b']) await createTopic(node.port, topic, count);

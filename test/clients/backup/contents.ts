@@ -44,7 +44,7 @@ function ruleFor(user: string, operation: keyof typeof aclOperation, resource: k
   return { ...codes, resourceName, principal: `User:${user}`, host: '*', permissionType: aclPermission.allow };
 }
 
-test('a backup has topics, waiting records, groups, ACLs, users and quotas', async () => {
+test('a backup includes topics, delayed records, groups, ACLs, users and quotas', async () => {
   await client.admin.createTopic({ name: 'orders', partitions: 3, configs: { 'retention.ms': '123456789' } });
   await client.admin.createTopic({ name: 'later', partitions: 1, configs: { 'millrace.delayed.delivery': 'true' } });
   await fill(client, 'orders', 100);

@@ -103,7 +103,7 @@ test('two backups and a prune can safely share a location', async () => {
   assert.deepEqual(await backups.faults(outer), []);
 });
 
-test('after kill -9 there is no backup, and prune clears what it left', async (t) => {
+test('kill -9 leaves no partial backup, and prune removes the leftovers', async (t) => {
   const place = join(tempDirFor(t), 'backups');
   await fill(client, 'kept', 2000);
   const child = begin(t, `backup create --to ${place} --topics kept --throttle 20kB --segment-size 5kB`);
@@ -193,7 +193,7 @@ test('--every continues after failures, serves metrics, and exits on SIGTERM', a
   );
 });
 
-test('--every prints a failure of several lines as several lines', async (t) => {
+test('--every keeps the line breaks of a multi-line error', async (t) => {
   // A server that hangs up makes the command add a line of advice.
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   t.after(() => server.close());

@@ -78,7 +78,7 @@ test('after random interruptions, losses and prunes, a backup equals one that wa
   }
 });
 
-test('a resumed backup copies only the rest, and a damaged checkpoint or one of another kind is not used', async () => {
+test('a resumed backup copies only the remainder, and ignores a corrupt or mismatched checkpoint', async () => {
   const whole = await new Backups(client, ['bumpy']).create();
   const backups = new Backups(client, ['bumpy']);
   const { contents } = backups.bucket;

@@ -8,7 +8,7 @@ import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { picture, respond, startBrowser } from '../browser.ts';
 import { nodes } from './pair.ts';
 
-test('the console works on Apache Kafka, and names what only Millrace has', async (t) => {
+test('the console works with Apache Kafka, and points out Millrace-only features', async (t) => {
   if (!requireApacheKafka(t)) return;
   await using browser = await startBrowser(t);
   if (browser === null) return;

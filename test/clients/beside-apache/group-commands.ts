@@ -145,7 +145,7 @@ async function join2(client: Client, t: TestContext): Promise<undefined> {
   await Promise.all(readers.map(share));
 }
 
-test('members of a group are shown as by Apache Kafka, and keep it from being changed', async (t) => {
+test('group members are shown as in Apache Kafka, and an active group cannot be changed', async (t) => {
   if (!requireApacheKafka(t)) return;
   const changes = [
     'kafka-consumer-groups --reset-offsets --group busy --topic shared --to-earliest --execute',
@@ -202,7 +202,7 @@ test("groups of the consumer protocol are shown as Apache Kafka's command shows 
   );
 });
 
-test('mistakes in command lines are refused as by Apache Kafka', async (t) => {
+test('invalid command lines are rejected as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const lines = [
     '--list --describe',

@@ -7,7 +7,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
-test('a job queue works on Apache Kafka, and says what is missing there', async (t) => {
+test('a job queue works on Apache Kafka, and reports the features that are missing there', async (t) => {
   if (!requireApacheKafka(t)) return;
   const warnings = t.mock.method(process, 'emitWarning', () => {});
   const { bootstrap } = nodes.theirs;

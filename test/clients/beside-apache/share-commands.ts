@@ -133,7 +133,7 @@ test('a share group with a member is described, and refuses changes', async (t) 
   }
 });
 
-test('kafka-groups and kafka-configs know share groups and streams groups', async (t) => {
+test('kafka-groups and kafka-configs support share groups and streams groups', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });

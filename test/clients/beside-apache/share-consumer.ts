@@ -40,7 +40,7 @@ function lagIs(client: Client, group: string, lag: number): Promise<void> {
   });
 }
 
-test('a share consumer accepts, releases, rejects and renews, and gives the rest back when it closes', async (t) => {
+test('a share consumer accepts, releases, rejects and renews records, and releases the rest on close', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap });
@@ -73,7 +73,7 @@ test('a share consumer accepts, releases, rejects and renews, and gives the rest
   }
 });
 
-test('share consumers get each record of several partitions once between them', async (t) => {
+test('each record of several partitions is delivered to exactly one share consumer', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap });

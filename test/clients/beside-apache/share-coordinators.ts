@@ -38,7 +38,7 @@ function beat(witness: ShareWitness, fields: object): Promise<ShareGroupHeartbea
   return witness.ask('ShareGroupHeartbeat', { groupId: witness.groupId, memberId: 'm', memberEpoch: 0, ...fields });
 }
 
-test('malformed requests about share groups are refused alike', async (t) => {
+test('malformed share group requests are rejected as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compare(t, 'malformed', async (witness) => {
     const { groupId } = witness;
@@ -78,7 +78,7 @@ test('malformed requests about share groups are refused alike', async (t) => {
   });
 });
 
-test('share groups and other groups refuse the requests of each other alike', async (t) => {
+test('requests for the wrong group type are rejected as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compare(t, 'of-two-kinds', async (witness) => {
     const { groupId } = witness;

@@ -128,7 +128,7 @@ test('invalid share requests are rejected as by Apache Kafka', async (t) => {
   );
 });
 
-test('a share group that reads committed records gets none of an open or aborted transaction', async (t) => {
+test('a read_committed share group gets no records of an open or aborted transaction', async (t) => {
   if (!requireApacheKafka(t)) return;
   const sides = await prepare(t, 'committed', { 'share.isolation.level': 'read_committed' });
   for (const [index, { bootstrap }] of [nodes.ours, nodes.theirs].entries()) {

@@ -64,7 +64,7 @@ test('a transaction times out', async () => {
   await producer.disconnect();
 });
 
-test('a share lock expires, and the sessions of members do not', async () => {
+test('a share lock expires, but member sessions do not', async () => {
   await broker.createTopics(['jobs']);
   const configs = [{ name: 'share.auto.offset.reset', value: 'earliest', configOperation: 0 }];
   await client.call(apiKey.IncrementalAlterConfigs, {

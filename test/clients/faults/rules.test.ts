@@ -100,7 +100,7 @@ test('random rules affect the requests and partitions that a model predicts, on 
   }
 });
 
-test('nodes that get requests at the same time use a rule no more often than it allows', async () => {
+test("concurrent requests to several nodes do not exceed a rule's use count", async () => {
   await using client = await clientOf('many');
   const fault = cluster.faults.add({ api: 'ListGroups', times: 25, effect: { error: 'COORDINATOR_LOAD_IN_PROGRESS' } });
   const calls = Array.from({ length: 100 }, (_, at) => client.call(apiKey.ListGroups, {}, { node: 1 + (at % 2) }));

@@ -107,7 +107,7 @@ test('an isolated leader acknowledges nothing, whichever node it is, and truncat
   );
 });
 
-test('a verb whose subject is missing names the field', async () => {
+test('a fault with a nonexistent target names the offending field', async () => {
   const cases: [Promise<unknown>, string][] = [
     [faults.moveLeader('none', 0), 'topic'],
     [faults.moveLeader('orders', 4), 'partition'],

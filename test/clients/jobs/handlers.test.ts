@@ -47,7 +47,7 @@ async function messagesIn(name: string, count: number): Promise<(string | null)[
 
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
-test('jobs that were added before the first worker run once each, no more at a time than the concurrency', async (t) => {
+test('jobs added before the first worker starts run once each, within the concurrency limit', async (t) => {
   const queue = await queueFor(t, 'plain', { partitions: 3 });
   await Promise.all(numbers(200).map((number) => queue.add(number, { key: `k${number}`, headers: { by: 'ada' } })));
   const jobs: Job<number>[] = [];
@@ -205,7 +205,7 @@ test('a job whose response is lost is stored once', async (t) => {
   assert.equal((await broker.read('once')).length, 1);
 });
 
-test('a worker that may not read the topic fails, and says so', async (t) => {
+test('a worker without Read on the topic fails with the reason', async (t) => {
   const queue = await queueFor(t, 'denied');
   using _ = broker.faults.add({ api: 'ShareFetch', group: 'denied', effect: { error: 'TOPIC_AUTHORIZATION_FAILED' } });
   await assert.rejects(queue.work(() => {}).closed, /TOPIC_AUTHORIZATION_FAILED/);

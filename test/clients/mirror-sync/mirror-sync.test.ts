@@ -165,7 +165,7 @@ test("the source's password is in no config, status, log or debug bundle", async
   assert.doesNotMatch(shown.join(), new RegExp(password));
 });
 
-test('offsets follow within the log, except those of groups that are active or deleted here', async () => {
+test("offsets are synced within the log's range, except for groups that are active or deleted at the destination", async () => {
   await commit(east, 'billing', 'orders', 4);
   await commit(east, 'billing', 'other', 0);
   await commit(east, 'ahead', 'orders', 12);
@@ -188,7 +188,7 @@ test('offsets follow within the log, except those of groups that are active or d
   assert.deepEqual(offsets, [['orders-0@5'], [], []]);
 });
 
-test('the configs of groups follow, also before the group exists', async () => {
+test('group configs are synced, even before the group exists', async () => {
   const group = { type: resourceType.group, name: 'future' };
   const reset = { 'share.auto.offset.reset': 'earliest' };
   await alterConfigs(east.client, group, { set: new Map(Object.entries(reset)) });
@@ -286,7 +286,7 @@ test('a promotion waits for stable end offsets, transactions, pending offsets an
   assert.deepEqual(await offsetsOf(west, 'ahead'), ['orders-0@12']);
 });
 
-test('a mirror of a mirror back to its origin is left out as a loop', async () => {
+test('a topic that would be mirrored back to its origin is skipped as a loop', async () => {
   await east.millrace.run(`mirror create loop ${west.asSource} --topics order.* --reverse`);
   const { count, skipped } = await east.synced('loop', 'topics');
   assert.deepEqual([count, skipped.filter((each) => /mirrors it from this cluster/.test(each)).length], [0, 2]);

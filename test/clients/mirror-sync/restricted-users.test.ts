@@ -26,7 +26,7 @@ test('a restricted user', async (t) => {
   await using restricted = await connect(sourceSettings(from, await readSourceProperties(config)));
   await until(async () => (await deniedTopics(restricted, ['secret'])).length === 1);
 
-  await t.test('applies a mirror with Latin-1 properties and an alternative that begins with __', async () => {
+  await t.test('applies a mirror with Latin-1 properties and a pattern for a __ topic', async () => {
     appendFileSync(config, '\n# Zürich\n', 'latin1');
     const file = join(tempDirFor(t), 'mirror.yaml');
     const old = { from, topics: 'open|__table,secret', 'source-config': { file: config } };
@@ -35,7 +35,7 @@ test('a restricted user', async (t) => {
     assert.notEqual(await west.client.admin.findTopic('__table'), null);
   });
 
-  await t.test('is told of hidden topics, and must waive one that the mirror names', async () => {
+  await t.test('is warned of hidden topics, and must waive one that the mirror names', async () => {
     const gap = /ACLs may hide topics/;
     assert.match(await west.run(`mirror check ${east.asSource} --topics open|secret`), gap);
     assert.match(await west.run(`mirror verify old --source-config ${config}`), gap);

@@ -116,7 +116,7 @@ test('a fence is refused if it would be the first ACL of a topic', async () => {
   await assert.rejects(east.produce('fenced', ['d']), /authoriz/i);
 });
 
-test('a group with members here keeps its configs, and a promotion says what it has skipped', async () => {
+test('a group that is active at the destination keeps its configs, and a promotion reports what it skipped', async () => {
   await filled('shared');
   await commit('namesake', 'shared', 1);
   await atEast.run('config group namesake --set consumer.session.timeout.ms=50000');
@@ -171,7 +171,7 @@ longTest('a job queue moves with its waiting jobs and its dead letters', async (
   assert.equal((await west.read('dlq.mails', { count: 2 })).length, 2);
 });
 
-test('a promotion does not repeat the finished jobs behind an unfinished one, and a failover says that it does', async () => {
+test('a promotion refuses to redeliver finished jobs behind an unfinished one, and a failover warns that it will', async () => {
   await jobQueue('slow');
   await atEast.run('config group slow --set millrace.share.retry.backoff.ms=60000');
   await east.produce('slow', ['"fails"', '"done"']);

@@ -121,7 +121,7 @@ test('creation fails if the brokers cannot do what was asked for, and hides cred
   await millrace.run('mirror delete broken');
 });
 
-test('a lone --command-config is for the source if this cluster needs none', async () => {
+test('a single --command-config applies to the source if the destination needs none', async () => {
   const file = join(home, 'source.properties');
   writeFileSync(file, 'security.protocol=SSL');
   const printed = await millrace.run(`mirror check --from ${source.address} --topics x --command-config ${file}`, 1);
@@ -205,7 +205,7 @@ test('status shows a cutover that ended after the mirror had stopped, and the ne
   await millrace.run('mirror delete busy');
 });
 
-test('a user who could not finish a cutover does not begin it', async () => {
+test('a cutover does not start if the user is not authorized to finish it', async () => {
   const properties = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'allow.everyone.if.no.acl.found': true,

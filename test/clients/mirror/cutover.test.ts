@@ -63,7 +63,7 @@ test('a topic that the source does not list blocks a promotion until it is waive
   assert.doesNotMatch(printed, /All records/);
 });
 
-test('a group that has moved is never set back, while a copy follows a reset at the source', async () => {
+test('a migrated group is never rewound, but copied offsets follow a reset at the source', async () => {
   await east.fill('moved');
   for (const group of ['early', 'reset']) await east.commit(group, 'moved', 2);
   await mirror('moved');
@@ -138,7 +138,7 @@ test('a second attempt is refused until its topics are resumed', async () => {
   assert.equal(await west.text('again'), 'abcde');
 });
 
-test('retention here deletes nothing that the source has, and a later log start blocks a promotion', async () => {
+test('destination retention deletes nothing that the source has, and a higher log start offset blocks a promotion', async () => {
   const configs = { 'retention.ms': 60_000, 'internal.segment.bytes': 100 };
   await using patient = await OperatedSite.start({
     'log.retention.check.interval.ms': 3_600_000,
@@ -181,7 +181,7 @@ test('a topic that cannot be mirrored fails create, status, doctor and the metri
   await untilMetric('lag_seconds', { mirror: 'sick', topic: 'sick' });
 });
 
-test('an excluded topic leaves the mirror, and one that the patterns lose blocks a promotion', async () => {
+test('an excluded topic leaves the mirror, and one that no longer matches the patterns blocks a promotion', async () => {
   for (const topic of ['leave', 'leave-excluded', 'leave-lost', '__canary-leave']) await east.fill(topic);
   assert.match(await mirror('leave', '--topics .*leave'), /begins with __ selects these topics: __canary-leave/);
   await west.run('mirror alter leave --topics leave --exclude-topics leave-excluded');
@@ -251,7 +251,7 @@ test('appends fit socket.request.max.bytes, and a batch that cannot fit is repor
   assert.deepEqual([endOffset, /socket.request.max.bytes/.test(message)], [40, true]);
 });
 
-test("a mirror starts at a time, except in compacted topics, and keeps the source's timestamp limit", async () => {
+test("--start-time skips older records except in compacted topics, and the source's timestamp limit is kept", async () => {
   const nowMs = Date.now();
   const topics = {
     since: { 'message.timestamp.after.max.ms': 86_400_000 },

@@ -92,7 +92,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     assert.equal(await offsetOf(local, 'orders', 'earliest'), 5);
   });
 
-  test('runs beside one in the other direction, and its metrics show lag and failures', async () => {
+  test('runs alongside a mirror in the opposite direction, and its metrics show lag and failures', async () => {
     await west.createTopics({ upstream: { partitions: 2 } });
     await west.produce('upstream', [{ partition: 0, value: 'a' }]);
     const from = `--from ${west.address} --refresh-interval 200ms`;

@@ -25,7 +25,7 @@ async function bundle(t: TestContext, ...words: readonly string[]): Promise<Map<
   return new Map(globSync('**/*.*', { cwd }).map((name) => [name, readFileSync(join(cwd, name), 'utf8')]));
 }
 
-test('a debug bundle describes the cluster, and has no record data and no secrets', async (t) => {
+test('a debug bundle describes the cluster, and contains no record data or secrets', async (t) => {
   const [topic, groupId] = ['private', 'readers'];
   const data = {
     key: 'key-of-a-record',
@@ -93,7 +93,7 @@ test('a debug bundle describes the cluster, and has no record data and no secret
   }
 });
 
-test('without a cluster a bundle has what this machine knows, and says what is missing', async (t) => {
+test('without a cluster, a bundle contains local information and lists what is missing', async (t) => {
   const files = await bundle(
     t,
     '--server',

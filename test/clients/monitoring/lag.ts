@@ -68,7 +68,7 @@ test('the coordinator reports lag in records and seconds, whichever broker and s
   }
 });
 
-test('a member that reads everything ends the lag, and a deleted group has no metrics', async () => {
+test('lag drops to zero once a member has read everything, and a deleted group has no metrics', async () => {
   const node = await coordinatorOf('a');
   await using reader = client.reader({ topics: [topic], group: 'a', autoCommitMs: null });
   for (let left = 17; left > 0; ) left -= (await reader.read()).length;

@@ -73,7 +73,7 @@ export function testPointsInTime(stage: () => Stage): void {
     assert.equal(await offsetIn('busy', 'pruned'), 1);
   });
 
-  test('--at needs the flag if compaction has removed the values of that time, and offers the earlier backup', async () => {
+  test('--at refuses by default if compaction has removed the values of that time, and suggests the earlier backup', async () => {
     const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
     const { client, write, backUp, restore, refused } = await begin(stage(), 'people', configs);
     await write('stale', { key: 'ada' });
@@ -110,7 +110,7 @@ export function testPointsInTime(stage: () => Stage): void {
 }
 
 export function testDamageAndNotes(stage: () => Stage): void {
-  test('records that no backup has copied and a time before all records are reported', async () => {
+  test('a restore reports records missing from all backups, and a time that precedes all records', async () => {
     const { client, write, backUp, restore, refused } = await begin(stage(), 'holed');
     await write('a');
     await backUp();
@@ -125,7 +125,7 @@ export function testDamageAndNotes(stage: () => Stage): void {
     assert.match(await refused('--at 2020-01-01'), /none from that time or before/);
   });
 
-  test('a missing, short or changed segment stops a restore before it writes, and the flag saves the others', async () => {
+  test('a missing, short or changed segment stops a restore before it writes, but the others can still be restored', async () => {
     const { client, place, write, backUp, restore, refused } = await begin(stage(), 'torn');
     const raw = new RawProducer(client, 'torn', 'torn');
     const identity = await eventually(() => raw.init().then((given) => given.errorCode === 0 && given));
@@ -164,7 +164,7 @@ export function testDamageAndNotes(stage: () => Stage): void {
 }
 
 export function testNeedOfFlag(stage: () => Stage): void {
-  test('an empty or older topic beside another needs the flag only if a transaction may be split', async () => {
+  test('restoring an empty or older topic with another needs an override only if a transaction may be split', async () => {
     const { client, millrace } = stage();
     const { place, write } = await begin(stage(), 'pair-early');
     await client.admin.createTopic({ name: 'pair-late', partitions: 1 });
@@ -197,7 +197,7 @@ export function testNeedOfFlag(stage: () => Stage): void {
     assert.deepEqual([await valuesOf(client, 'pair-early'), await valuesOf(client, 'pair-late')], [['a'], []]);
   });
 
-  test('a group whose dead-letter topic is refused gets its other keys and its offsets', async () => {
+  test('a group whose dead-letter topic is rejected still gets its other configs and its offsets', async () => {
     const { client } = await begin(stage(), 'tasks');
     const configs = { 'errors.deadletterqueue.topic.name': 'failed', 'share.auto.offset.reset': 'earliest' };
     const offsets = [{ ...first('tasks'), offset: 0, leaderEpoch: -1, metadata: '' }];

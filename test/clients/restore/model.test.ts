@@ -9,7 +9,7 @@ import { ModelRun } from './model/run.ts';
 
 const { MILLRACE_SEED = 1, MILLRACE_SEEDS = byLength(1, 20), MILLRACE_MINUTES } = process.env;
 
-test('every restore equals the model of its time, or has announced the difference', async (t) => {
+test('every restore matches the model at its point in time, or reports the difference', async (t) => {
   await using run = await ModelRun.start();
   const firstSeed = Number(MILLRACE_SEED);
   const untilMs = performance.now() + 60_000 * Number(MILLRACE_MINUTES);

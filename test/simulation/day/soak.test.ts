@@ -4,7 +4,7 @@ import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/s
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
-test('a soak test runs every task and samples every internal topic, and nothing grows in the long form', async () => {
+test('a soak test runs every task and samples every internal topic, and a long run shows no growth', async () => {
   const beats = byLength(40, minBeats + 180);
   const scenario = await simulateSoak({ seed: 1, beatMs: 1000, forMs: beats * 1000 });
   assert.deepEqual(complaintsOf(scenario), []);

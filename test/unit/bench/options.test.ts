@@ -53,7 +53,7 @@ test('--help runs nothing, and unknown options, workloads and axes are rejected'
   assert.throws(() => read('--point', 'codec=brotli'), /codec is one of none, gzip/);
 });
 
-test('brokers are warmed for workloads asked for by name, unless the first rounds are counted', () => {
+test('brokers are warmed up for explicitly named workloads, unless --first-rounds is given', () => {
   assert.equal(read('--workload', 'fetch').warmSeconds, 60);
   assert.equal(read('--workload', 'fetch', '--first-rounds', '1').warmSeconds, 0);
   assert.equal(read('--workload', 'fetch', '--warm', '5').warmSeconds, 5);

@@ -37,7 +37,7 @@ test('a non-default load is recorded under its own name', () => {
   assert.deepEqual(namesOf(...stored, '--workload', 'fetch'), ['fetch partitions=12 gather=4 sink=stores']);
 });
 
-test('points have seven rounds like workloads, and shorter ones', () => {
+test('points have seven rounds like workloads, but the rounds are shorter', () => {
   const [workload, point] = plan('--workload', 'fetch', '--point', 'acks=1');
   assert.deepEqual([workload.options.rounds, point.options.rounds], [7, 7]);
   assert.ok(workload.options.seconds > point.options.seconds);

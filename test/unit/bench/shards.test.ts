@@ -26,7 +26,7 @@ test('a column is a number of shards, a number of cores, the defaults or Apache 
   ]);
 });
 
-test('rows are measured in their own order, and bad options are refused with their cause', () => {
+test('rows run in a fixed order, and invalid options are rejected with the cause', () => {
   assert.deepEqual(readShardsOptions(['--rows', 'latency,rest'], 'host')!.rows, ['rest', 'latency']);
   assert.equal(readShardsOptions(['--help'], 'host'), null);
   for (const [args, message] of [

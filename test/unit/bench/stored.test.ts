@@ -33,7 +33,7 @@ test('an equal slowdown of both brokers is not a change, unless absolute figures
     assert.deepEqual(verdicts(before, [line({ ours: half, peer })]), ['MB/s: worse']);
 });
 
-test("a workload that only one run has is named, and the client's cost is not judged", () => {
+test("a workload missing from one run is reported, and the client's cost gets no verdict", () => {
   const client = line({ ours: full, peer: full }, 'fetch', 'client CPU s/GB');
   assert.deepEqual(verdicts([client], [client]), []);
   assert.deepEqual(comparedLines([client, line({ ours: full }, 'gone')], [client], false).warnings, [
@@ -41,7 +41,7 @@ test("a workload that only one run has is named, and the client's cost is not ju
   ]);
 });
 
-test('a report has the newest line of a workload with its stalled rounds, and says if the peer was cold', () => {
+test("a report uses a workload's latest result, including stalled rounds, and warns if the peer was not warmed up", () => {
   const newer = { ...line({ ours: full, peer: full }), at: '2027', stalled: line({ ours: [1] }).rounds };
   const report = reportOfLines([newer, line({ ours: [5] })]);
   assert.deepEqual(

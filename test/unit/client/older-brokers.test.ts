@@ -72,7 +72,7 @@ test('SASL authentication uses version 0', async () => {
   assert.partialDeepStrictEqual(sentTo(broker, apiKey.SaslAuthenticate), [{ version: 0 }]);
 });
 
-test('an offset that the broker cannot look up is an error, and not its first record', async () => {
+test('an offset lookup that the broker does not support fails instead of returning the first record', async () => {
   await using broker = await startOldBroker(() => ({ topics: [{ name: 't', partitions: [{ offset: 3n }] }] }));
   await using client = await connect({ bootstrap: broker.bootstrap });
   const partition = { topic: 't', partition: 0 };

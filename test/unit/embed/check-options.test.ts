@@ -19,7 +19,7 @@ test('an unknown option causes a warning that names it, and no error', (t) => {
   );
 });
 
-test('null stands for an option that is not set', () => {
+test('a null option counts as unset', () => {
   const unset: object = { port: null, properties: null, logLevel: null };
   checkOptions(unset);
   for (const [name, value] of Object.entries({ port: '9092', properties: 1, logLevel: 'loud', directory: 1 })) {

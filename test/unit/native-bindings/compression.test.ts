@@ -162,7 +162,7 @@ test('concatenated snappy streams, gzip members and zstd frames are accepted', a
   }
 });
 
-test('Apache Kafka reads what we deflate, and we read what it deflates', async (t) => {
+test("Apache Kafka and Millrace decompress each other's output", async (t) => {
   if (!requireApacheKafka(t)) return;
   const records = [...plainRecords(200, 700), ...plainRecords(1, 100_000)];
   const ours: Uint8Array[] = [];

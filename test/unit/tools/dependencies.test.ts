@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { readAudit } from '../../../tools/advisories.ts';
 import { licenceTexts, listLicences } from '../../../tools/licences.ts';
 
-test('Packages are listed by licence, and those that restrict Millrace are named', () => {
+test('packages are listed by licence, and restrictive licences are reported', () => {
   const { lines, refused } = listLicences({
     packages: {
       '': { license: 'Apache-2.0' },
@@ -27,20 +27,20 @@ test('Packages are listed by licence, and those that restrict Millrace are named
   assert.deepEqual(refused, ['silent: none named', 'two-of-them-strict: MIT AND GPL-3.0', 'strict: GPL-3.0']);
 });
 
-test('The licence text of each bundled package is passed on once', () => {
+test("each bundled package's licence text is included once", () => {
   const text = licenceTexts(['engine/log/log.ts', 'node_modules/hono/dist/a.js', '/x/node_modules/hono/dist/b.js']);
   assert.match(text, /^Millrace contains these packages\.\n\nhono \d+\.\d+\.\d+\n\nMIT License/);
   assert.equal(text.match(/MIT License/g)?.length, 1);
 });
 
-test('A package without a licence file passes on those in its modules', () => {
+test('a package without a licence file uses the notices in its modules', () => {
   const modules = ['registry.js', 'create.js', 'wire/varint.js'];
   const text = licenceTexts(modules.map((each) => `node_modules/@bufbuild/protobuf/dist/esm/${each}`));
   assert.equal(text.match(/^Copyright .* Buf Technologies/gm)?.length, 1);
   assert.match(text, /^Copyright 2008 Google Inc\./m);
 });
 
-test('Known vulnerabilities fail the check, and a registry without advisories does not', () => {
+test('known vulnerabilities fail the check, but a registry without advisories does not', () => {
   assert.deepEqual(readAudit('{"vulnerabilities":{}}'), {
     failed: false,
     line: 'No installed package has a known hole.',

@@ -79,7 +79,7 @@ test('a schema that a header names by its GUID is compared with the whole value'
   );
 });
 
-test('compiled schemas follow the registry, and so do those that they refer to', async () => {
+test('compiled schemas and their references are refreshed when the registry changes', async () => {
   const checks = new PayloadChecks();
   const part = { subject: 'part', version: 1, id: 50 };
   register(50, { type: 'number' }, part);

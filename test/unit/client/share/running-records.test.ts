@@ -36,7 +36,7 @@ test('after a CPU-bound handler, the next one waits until the acknowledgement is
   }
 });
 
-test('a hung suspect is reported once, and then no longer has the worker to itself', async (t) => {
+test('a hung handler of a suspected poison record is reported once, and then loses exclusive use of the worker', async (t) => {
   const slow = t.mock.fn();
   const running = new RunningRecords({ handle: () => new Promise(ignore), slow, changed: ignore });
   running.add(heldAt(0, [], true));

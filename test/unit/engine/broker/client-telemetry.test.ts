@@ -79,13 +79,13 @@ test('corrupt pushes and pushes that decompress too far are rejected, and all cl
   );
 });
 
-test('a client id for which a pattern takes too long does not match', () => {
+test('a client ID does not match a pattern that times out', () => {
   const { connect } = broker('client_id=(.*a){12}');
   assert.deepEqual(connect('a'.repeat(12)).first.requestedMetrics, ['a.']);
   assert.deepEqual(connect(`${'a'.repeat(3000)}b`).first.requestedMetrics, []);
 });
 
-test('clients beyond the limit are counted as one, until others have been silent for a while', () => {
+test('clients beyond the limit share one entry until others go idle', () => {
   const traffic = new TrafficCounts();
   for (let count = 0; count < trafficLimits.clients + 5; count++) traffic.countFetch(requestOf(`c${count}`), []);
   assert.deepEqual([traffic.clients().length, traffic.clients().at(-1)!.requests], [trafficLimits.clients + 1, 5]);

@@ -54,7 +54,7 @@ test('each source signs requests, and takes precedence in the order of the SDK f
   assert.equal(await signer('WebIdentityTokenFileCredentialsProvider'), 'web-a token');
 });
 
-test("profiles take a role with static keys or an instance's role (IMDSv2), or use an SSO session", async (t) => {
+test('profiles assume a role using static keys or an instance role (IMDSv2), or use an SSO session', async (t) => {
   const { set, write, signer } = await world(t);
   const role = 'role_arn = arn:aws:iam::1:role/kafka';
   write('.aws/credentials', '[base]\naws_access_key_id = base\naws_secret_access_key = hush\n');

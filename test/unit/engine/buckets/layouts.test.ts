@@ -91,7 +91,7 @@ for (const [name, open] of Object.entries(layouts)) {
   });
 }
 
-test('Custom metadata finds a segment after the prefix has changed', async () => {
+test('custom metadata locates a segment after the prefix has changed', async () => {
   const bucket = new MemoryBucket();
   const { segment, content } = sampleSegment('a', 3000);
   const old = new AivenLayout(bucket, { prefix: 'old/', customFields: ['OBJECT_PREFIX', 'REMOTE_SIZE'] });
@@ -107,7 +107,7 @@ test('Custom metadata finds a segment after the prefix has changed', async () =>
   assert.equal(bucket.contents.size, 0);
 });
 
-test('A changed or truncated object of an encrypted segment gives an error or the right bytes', async () => {
+test('a modified or truncated object of an encrypted segment never yields wrong bytes', async () => {
   const bucket = new MemoryBucket();
   const { segment, content } = sampleSegment('a', 2500);
   await layouts.both(bucket).copy(segment, content);
@@ -136,7 +136,7 @@ test('A changed or truncated object of an encrypted segment gives an error or th
   }
 });
 
-test('An old key pair still reads, and a missing one is named', async () => {
+test('an old key pair still decrypts, and a missing one is named', async () => {
   const bucket = new MemoryBucket();
   const { segment, content } = sampleSegment('a', 2500);
   await layouts.encrypted(bucket).copy(segment, content);
@@ -159,7 +159,7 @@ test('An old key pair still reads, and a missing one is named', async () => {
   await assert.rejects(read(null), /is encrypted, and no key pair is configured/);
 });
 
-test('The heuristic compresses only a segment whose first batch is not compressed', async () => {
+test('the heuristic compresses a segment only if its first batch is uncompressed', async () => {
   for (const codec of [0, 3]) {
     const bucket = new MemoryBucket();
     const store = new AivenLayout(bucket, { chunkBytes, compression: 'heuristic' });
@@ -172,7 +172,7 @@ test('The heuristic compresses only a segment whose first batch is not compresse
   }
 });
 
-test('A second read of a segment costs one request', async () => {
+test('a second read of a segment costs one request', async () => {
   const bucket = new MemoryBucket();
   const store = layouts.both(bucket);
   const { segment, content } = sampleSegment('a', 9000);
@@ -182,7 +182,7 @@ test('A second read of a segment costs one request', async () => {
   assert.equal(bucket.counts.get, 3);
 });
 
-test('Chunk sizes of every width round-trip', () => {
+test('chunk sizes of every width round-trip', () => {
   for (const spread of [0, 255, 256, 65_535, 65_536, 2 ** 24 - 1, 2 ** 24]) {
     const sizes = [70 + spread, 70, 3];
     assert.deepEqual(decodeChunkSizes(encodeChunkSizes(sizes)), sizes);

@@ -24,7 +24,7 @@ const optionsOf = (keys: Record<string, string>, env: Variables, bucket = 'bucke
   return s3Options(bucket, new BucketSettings(mapOf(keys), ''), env);
 };
 
-test('A wrong configuration names its key and shows no secret', async () => {
+test('a config error names its key and reveals no secret', async () => {
   const backend = (name: string) => ({ 'storage.backend.class': `io.aiven.kafka.tieredstorage.storage.${name}` });
   const s3 = {
     ...backend('s3.S3Storage'),
@@ -68,7 +68,7 @@ test('A wrong configuration names its key and shows no secret', async () => {
   );
 });
 
-test('Addresses are parsed, and the endpoint defaults to AWS', async () => {
+test('addresses are parsed, and the endpoint defaults to AWS', async () => {
   const addressOf = async (address: string) => (await openAddress(address, new Map(), keysInEnvironment)).address;
   const addresses = await Promise.all(['s3://bucket', 's3://bucket/', 's3://bucket/a/b', `${home}/x/`].map(addressOf));
   assert.deepEqual(addresses, ['s3://bucket/', 's3://bucket/', 's3://bucket/a/b/', `${home}/x/`]);
@@ -83,7 +83,7 @@ test('Addresses are parsed, and the endpoint defaults to AWS', async () => {
   assert.ok((await optionsOf({}, keysInEnvironment, 'with.dot')).isPathStyle);
 });
 
-test('Credentials files may have CRLF and a BOM, and are reloaded periodically', async () => {
+test('credentials files may have CRLF and a BOM, and are reloaded periodically', async () => {
   const file = join(home, 'credentials');
   const profiles =
     '[default]\r\naws_access_key_id=no\r\n[ops]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n';
@@ -105,7 +105,7 @@ test('Credentials files may have CRLF and a BOM, and are reloaded periodically',
   await assert.rejects(idAfter(61_000, ''), { reason: 'forbidden', message: /lacks aws.access.key.id/ });
 });
 
-test('A server with an unknown certificate is refused unless the check is off', async (t) => {
+test('an untrusted server certificate is rejected unless verification is disabled', async (t) => {
   const pem = readFileSync(new TrialCertificates().keyStore('s3', ['127.0.0.1']));
   const server = createTlsServer({ key: pem, cert: pem }, (_, reply) => reply.end('bytes'));
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -62,7 +62,7 @@ test('an Apache Kafka broker may follow a delayed topic, and is elected last', (
   assert.match(configure('plain', delayed), /Reassign plain-1 first/);
 });
 
-test('an existing topic accepts the dead-letter key with or without backoffs', () => {
+test('an existing topic accepts the dead-letter config with or without backoffs', () => {
   const { create, configure } = mixedCluster();
   create(assignedTopic('t', [[1]], {}));
   assert.equal(configure('t', deadLetters), '');

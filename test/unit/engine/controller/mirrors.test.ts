@@ -154,7 +154,7 @@ test('only a running mirror creates a mirrored topic, and owns it until it is st
   assert.equal(controller.store(null), 'ok');
 });
 
-test('only a reverse mirror adopts a topic, whose leader epochs then rise once', () => {
+test('only a reverse mirror adopts an existing topic, and bumps its leader epochs once', () => {
   const controller = new Controller();
   controller.createOrders({});
   controller.store({});

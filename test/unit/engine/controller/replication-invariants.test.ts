@@ -191,7 +191,7 @@ describe("the controller's replication decisions", () => {
     for (const changesPerPart of [1, 2]) keepsInvariants({ changesPerPart });
   });
 
-  it('never adds a broker to an ISR that has re-registered since the leader last heard from it', () => {
+  it('never adds a broker to an ISR if it has re-registered since the leader last heard from it', () => {
     fc.assert(
       fc.property(fc.array(event, { minLength: 10, maxLength: 60 }), (events) => {
         const cluster = new FakeBrokers();

@@ -66,7 +66,7 @@ for (const [name, change] of Object.entries(doubts)) {
   });
 }
 
-test('a broker that came back keeps its whole session for a while, and a new process does not', () => {
+test('a broker that returns after fencing gets its full session timeout for a while, but a new incarnation does not', () => {
   const given = new Case([1, 2, 3], [3]);
   given.witnesses.noteFenced(given.brokers[1], given.nowMs);
   given.nowMs += distrustMs - 1;

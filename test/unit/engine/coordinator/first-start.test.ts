@@ -87,7 +87,7 @@ test('an interrupted format does not prevent formatting at the next start', (t) 
   assert.equal(mayFormat(configOf(directory, byItself), file), true);
 });
 
-test("a directory named by Apache Kafka's decoding of the config file is not treated as missing", (t) => {
+test("a directory is not treated as missing if it exists under Apache Kafka's decoding of its name", (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, 'mÃ¼ller'));
   writeFileSync(join(home, 'mÃ¼ller/meta.properties'), '');

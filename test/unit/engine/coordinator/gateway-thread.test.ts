@@ -29,7 +29,7 @@ function chosen(...settings: Parameters<typeof propertiesOf>): string[] {
   return listeners.map(({ listener, mechanisms }) => [listener, ...mechanisms].join(' '));
 }
 
-test('callers use all SASL listeners, but no passwords of an inter-broker listener that comes after another', () => {
+test('callers use all SASL listeners, but passwords work on the inter-broker listener only if it is listed first', () => {
   const both = ['SASL_PLAINTEXT', 'SASL_SSL'] as const;
   assert.deepEqual(chosen(both), ['FIRST PLAIN OAUTHBEARER', 'SECOND PLAIN OAUTHBEARER']);
   assert.deepEqual(chosen(both, { 'inter.broker.listener.name': 'SECOND' }), [

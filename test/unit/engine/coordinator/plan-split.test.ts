@@ -14,7 +14,7 @@ test('connections move together with the partitions that only they use', () => {
   assert.deepEqual(split, { connections: [1, 2], slots: [10, 11] });
 });
 
-test('if all connections use all partitions, half of each move', () => {
+test('if all connections use all partitions, half of the connections and half of the partitions move', () => {
   const split = ofFirstShard(everyPair([1, 2, 3, 4], [10, 11, 12, 13, 14, 15]));
   assert.deepEqual([split?.connections.length, split?.slots.length], [2, 3]);
 });
@@ -24,12 +24,12 @@ test('the partitions that move are those that the moving connections use most', 
   assert.deepEqual(split, { connections: [1], slots: [11] });
 });
 
-test('one busy partition stays while its connections move, and so does one busy connection', () => {
+test('a single busy partition has its connections split, and a single busy connection has its partitions split', () => {
   assert.deepEqual(ofFirstShard(everyPair([1, 2], [10])), { connections: [1], slots: [] });
   assert.deepEqual(ofFirstShard(everyPair([1], [10, 11])), { connections: [], slots: [10] });
 });
 
-test('a hot spot that cannot be divided is not moved, nor is a trickle beside it', () => {
+test('an indivisible hot spot is not moved, nor is negligible load next to it', () => {
   assert.equal(ofFirstShard([]), undefined);
   assert.equal(ofFirstShard([flow(1, 10)]), undefined);
   assert.equal(ofFirstShard([flow(1, 10, 1000), flow(2, 11, 10)]), undefined);

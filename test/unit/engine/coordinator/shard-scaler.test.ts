@@ -86,7 +86,7 @@ test('a light load keeps one thread, and a moderate one has a second thread read
   assert.deepEqual([node.placement.runningShards, node.placement.shardsInUse, node.moves], [2, 1, 0]);
 });
 
-test('a burst gets a second shard within three checks, and all that it needs soon after', () => {
+test('a burst gets a second shard within three checks, and further shards soon after', () => {
   const node = new Model(16);
   node.offer(4);
   node.run(3 * checkIntervalMs);
@@ -107,7 +107,7 @@ test('no more shards are used than the limit, and none for a load that cannot be
   assert.deepEqual([single.placement.shardsInUse, single.moves], [1, 0]);
 });
 
-test('a saturated shard gets relief from one with a moderate load when no shard can be added', () => {
+test('a saturated shard sheds load to a moderately loaded one when no shard can be added', () => {
   const node = new Model(2);
   node.offer(1);
   node.run(5000);
@@ -150,7 +150,7 @@ test('a slot that could not leave a released shard moves later', () => {
   assert.deepEqual(node.placement.slotsHandedTo(1), []);
 });
 
-test('under any steady load nothing moves after a while', () => {
+test('placement converges under any steady load', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const random = new SeededRandom(seed);
     const node = new Model(2 + random.below(15));

@@ -23,7 +23,7 @@ function watched(voters: readonly Voter[], kraftVersion = 1) {
   return { place, said };
 }
 
-test('a controller whose disk was replaced names the two commands that give it its vote back', () => {
+test('a controller whose disk was replaced suggests the two commands that make it a voter again', () => {
   const { place, said } = watched([voter(1, 'one'), voter(2, 'two'), voter(3, 'old')]);
   assert.deepEqual(said(4000), []);
   const [message, ...others] = said(60_000);

@@ -40,7 +40,7 @@ test('a token from the provider is valid, and the keys are fetched once', async 
   assert.equal(provider.keyRequests(), 1);
 });
 
-test('CVE-2026-33557: default OAUTHBEARER validator accepted any JWT (4.1.0–1)', async (t) => {
+test('CVE-2026-33557: the default OAUTHBEARER validator does not accept arbitrary JWTs', async (t) => {
   const provider = await startOauthProvider(t);
   const checker = tokenChecker(settingsFor(provider), new MemoryLogger());
   const good = await provider.token();

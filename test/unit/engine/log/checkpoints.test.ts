@@ -27,7 +27,7 @@ test('minus zero is 0', () => {
   assert.deepEqual(parsed(encodeText('0\n1\na 0 -0\n')), [{ topic: 'a', partition: 0, offset: 0 }]);
 });
 
-test('an offset checkpoint is read back, and anything else is refused', () => {
+test('an offset checkpoint round-trips, and a malformed one is rejected', () => {
   const entries = [
     { topic: 'a', partition: 0, offset: 12 },
     { topic: 'b.c-d_e', partition: 2147483647, offset: Number.MAX_SAFE_INTEGER },
@@ -65,7 +65,7 @@ test('partition.metadata names the topic by its id', () => {
   }
 });
 
-test('names of files and directories', () => {
+test('file and directory names are formatted and parsed', () => {
   assert.equal(offsetFileName(1234, '.log'), '00000000000000001234.log');
   assert.deepEqual(parseOffsetFileName('00000000000000001234.index.deleted'), {
     offset: 1234,

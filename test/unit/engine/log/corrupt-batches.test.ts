@@ -64,7 +64,7 @@ test('every flipped bit of a segment is attributed to its batch, and stops uploa
   }
 });
 
-test('whatever overwrites a segment, the corrupt ranges cover it', async () => {
+test('the corrupt ranges cover any overwritten part of a segment', async () => {
   const random = new SeededRandom(1);
   for (let round = 0; round < 2000; round++) {
     const bytes = dense();

@@ -89,7 +89,7 @@ test('readers of more sealed indexes than fit the budget read one page for each 
   }
 });
 
-test('a page that was damaged on disk misleads no lookup, and is not uploaded', async () => {
+test('a corrupt index page causes no wrong lookup, and is not uploaded', async () => {
   const [disk, fixture] = [new SimulatedDisk(), fixtureWith(0)];
   const log = await openTestLog(disk, fixture, { config });
   await append(log, segmentBatches + 1);

@@ -43,7 +43,7 @@ test('truncation works at both ends and keeps the epoch that holds the start', (
   assert.equal(epochs.latestEpoch, -1);
 });
 
-test('the file is read back, and anything else is refused', () => {
+test('the checkpoint file round-trips, and a malformed one is rejected', () => {
   const epochs = epochsOf([1, 0], [2, 10]);
   assert.deepEqual(epochs.toFile(), encodeText('0\n2\n1 0\n2 10\n'));
   assert.deepEqual(LeaderEpochs.fromFile(epochs.toFile())?.entries(), epochs.entries());

@@ -168,7 +168,7 @@ test('if the start of an open transaction was deleted, the last stable offset is
   assert.deepEqual([log.logStartOffset, log.lastStableOffset], [3, 3]);
 });
 
-test('lookup by timestamp, and of the special offsets', async () => {
+test('offsets are looked up by timestamp and by the special timestamps', async () => {
   const { log } = await filled();
   log.setHighWatermark(30);
   assert.deepEqual(await lookUp(log, 1_000_450), { offset: 5, timestampMs: 1_000_500, leaderEpoch: 0 });

@@ -92,7 +92,7 @@ test('local retention deletes only what is in the tier, keeps the log start, and
   assert.deepEqual(startsOf(log), [0, 3]);
 });
 
-test('local retention by size, and segments before the log start that were never uploaded', async () => {
+test('local retention deletes by size, and deletes segments below the log start offset even if they were never uploaded', async () => {
   const log = await tieredLog(5, { localRetentionBytes: 200 });
   log.deleteRecordsBefore(1);
   assert.equal(await retain(log, thenMs), 1);
@@ -101,7 +101,7 @@ test('local retention by size, and segments before the log start that were never
   assert.deepEqual(startsOf(log), [1, 2]);
 });
 
-test('with remote.log.copy.disable the disk follows retention.ms, and the log start follows the disk', async () => {
+test('with remote.log.copy.disable, local segments expire by retention.ms and the log start offset advances with them', async () => {
   const log = await tieredLog(3, { isCopyDisabled: true, localRetentionMs: 1, retentionMs: 20 });
   assert.equal(await retain(log, thenMs + 20), 0);
   assert.equal(await retain(log, thenMs + 21), 3);

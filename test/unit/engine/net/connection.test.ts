@@ -161,7 +161,7 @@ test('a frame that arrives byte by byte uses little memory until it is complete'
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('memory held for an idle or stalled peer keeps its identity until the peer makes progress', async () => {
+test('the token for memory held by an idle or stalled peer is stable until the peer makes progress', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   const { connection, transport } = fixture;
   assert.equal(connection.heldForPeer, undefined);

@@ -16,7 +16,7 @@ function setUp(heapBudgetBytes?: number) {
   return { fixture, memory: fixture.memory, buffer, receive };
 }
 
-test('an idle connection holds nothing and points at the shared landing buffer', () => {
+test('an idle connection holds no memory and uses the shared receive buffer', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const frame = requestFrame(1, 100);
   receive(frame);
@@ -28,7 +28,7 @@ test('an idle connection holds nothing and points at the shared landing buffer',
   assert.equal(buffer.receiveBuffer().byteOffset, memory.bytes.byteOffset + memory.receiveStart);
 });
 
-test('a connection that fills the landing buffer gets its own chunk for the next read', () => {
+test('a connection that fills the shared receive buffer gets its own chunk for the next read', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const frame = requestFrame(1, 1_000_000);
   receive(frame.subarray(0, memory.landingBytes));
@@ -56,7 +56,7 @@ test('a block with another holder is not overwritten: the next bytes go elsewher
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('a large frame ends its read, and none is copied when its chunk is full', (t) => {
+test('a read stops at the end of a large frame, so no frame is copied when its chunk fills', (t) => {
   const { fixture, memory, buffer, receive } = setUp();
   let copiedBytes = 0;
   t.mock.method(memory, 'countCopied', (bytes: number) => void (copiedBytes += bytes));

@@ -55,7 +55,7 @@ test('an int64 beyond 2^53 is refused as a number, or clamped', () => {
   assert.equal(new Reader(bytes).int64Clamped(), Number.MIN_SAFE_INTEGER);
 });
 
-test('varints: limits, too many bits, no end', () => {
+test('varints round-trip at their limits, and overlong or truncated ones are rejected', () => {
   const values = [0, 1, 127, 128, 16383, 16384, 2097151, 2097152, 268435455, 268435456, 4294967295];
   for (const value of values) assert.equal(new Reader(bytesOf((w) => w.uvarint(value))).uvarint(), value);
   for (const value of [0, -1, 1, 2147483647, -2147483648]) {

@@ -100,7 +100,7 @@ test('features have the default levels of each metadata version', () => {
   assert.equal(featureRow('no.such.version'), undefined);
 });
 
-test('record frames: frame version 1, then key and version; int16 for coordinators', () => {
+test('metadata record frames and coordinator record prefixes round-trip, and invalid ones are rejected', () => {
   const writer = new Writer();
   writeMetadataFrame(writer, 27, 300);
   writeCoordinatorPrefix(writer, 15);

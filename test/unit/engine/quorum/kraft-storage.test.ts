@@ -78,7 +78,7 @@ test('empty directories are formatted for a single node, and loaded again', asyn
   );
 });
 
-test('a cluster formatted with a pre-4.4 metadata version has the files that this release reads', async () => {
+test('formatting with a pre-4.4 metadata version also writes bootstrap.checkpoint', async () => {
   const directories = twoDirectories();
   const features = defaultFeatureLevels(30);
   await formatStorage(directories, { ...standalone, features }, environment);

@@ -74,7 +74,7 @@ function run(seed: number): { elections: number; committed: number } {
   return { elections: checker.leaders.size, committed: checker.committed.length };
 }
 
-test('safety under faults, and healing after them', () => {
+test('Raft stays safe under faults, and recovers after them', () => {
   const only = process.env.MILLRACE_SEED;
   const seeds = only === undefined ? Array.from({ length: 150 }, (_, index) => index + 1) : [Number(only)];
   let elections = 0;

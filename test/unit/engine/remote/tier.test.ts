@@ -78,7 +78,7 @@ test('a broker whose metadata lags does not consider a topic deleted', async () 
   assert.equal(world.segments.length, 0);
 });
 
-test('a broker that is partitioned away does not sweep what was tiered after tiering was turned on again', async () => {
+test('an isolated broker does not sweep segments uploaded after tiering was re-enabled', async () => {
   const world = await worldWith(1);
   const [old] = world.segments;
   world.bucket.fault = (call) => (call === 'delete' ? 'unreachable' : null);
@@ -123,7 +123,7 @@ test('a leader that has lost its leader epoch checkpoint restores it from the ti
   }
 });
 
-test('retention by time, and a log start inside a segment', async () => {
+test('time-based retention deletes expired segments, and the segment with the log start offset is kept', async () => {
   const world = await worldWith(2);
   await world.run(10);
   world.seal(10, 2);
@@ -142,7 +142,7 @@ test('without delete in cleanup.policy nothing expires', async () => {
   assert.equal(world.segments.length, 2);
 });
 
-test('a follower deletes only local segments, and neither it nor a leader with uploads disabled uploads', async () => {
+test('a follower deletes only local segments, and nothing is uploaded by followers or while uploads are disabled', async () => {
   const world = await worldWith(1);
   world.onDisk = [
     { baseOffset: 0, nextOffset: 4, sizeBytes: 4 * bytesPerOffset },
@@ -357,7 +357,7 @@ for (const [what, [from, to, missing]] of Object.entries(losses)) {
   });
 }
 
-test('segments stay on disk while the store cannot send a range of an object', async (t) => {
+test('segments stay on disk while the store does not support range reads', async (t) => {
   const world = await worldWith(0);
   const get = world.bucket.get.bind(world.bucket);
   const whole = t.mock.method(world.bucket, 'get', (key: string) => get(key, null));

@@ -45,7 +45,7 @@ test('a check that throws fails only its own batch', () => {
   assert.equal(queue.isIdle, true);
 });
 
-test('a turn inflates a limited number of bytes, and further batches go to the background', async () => {
+test('a turn decompresses a limited number of bytes, and offloads further batches', async () => {
   const batch = await builderWith(plainRecords(8, 60_000)).buildCompressed(checksum, compression, compressionCodec.lz4);
   const inflatedBytes = 8 * 60_000;
   let here = 0;
@@ -113,7 +113,7 @@ test('batches queued behind an offloaded batch are processed in linear time', as
   });
 });
 
-test('batches that need the background pool are not inflated on the shard first', async () => {
+test('batches that need the background pool are not decompressed on the shard first', async () => {
   const batchOf = (count: number) =>
     builderWith(plainRecords(count, 60_000)).buildCompressed(checksum, compression, compressionCodec.gzip);
   const [small, large] = [await batchOf(1), await batchOf(20)];

@@ -220,7 +220,7 @@ test('an incremental fetch lists changed partitions, and forgets those that are 
   assert.equal(script.asked(), '5/3 -1');
 });
 
-test('a partition leaves the session and joins it again if a response may have gone to its earlier entry', () => {
+test('a partition is removed from the session and re-added if a response may have gone to its earlier entry', () => {
   const script = new Script();
   script.add(0);
   script.add(1);

@@ -126,7 +126,7 @@ test('follower state survives an epoch bump of the same leader, but not a leader
   assert.equal(made.highWatermark(130, 50, 1, 20), 100);
 });
 
-test('if another node may have led in between, follower state is reset, because they may have truncated', () => {
+test('follower state is reset if another node may have led in between, because followers may have truncated', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
   // One image covers both later epochs; another node led in the sixth.

@@ -52,7 +52,7 @@ test('a batch that the client abandons blocks no others, but one that it splits 
   assert.deepEqual([isHeldBack(1, 1), isHeldBack(2, 1)], [false, true]);
 });
 
-test('for a producer that the log knows, only the log decides', () => {
+test('a producer known to the log is checked only by the log', () => {
   const { refuse, isHeldBack, learn } = producers();
   learn(1, 0);
   refuse(1, 1);

@@ -73,7 +73,7 @@ async function assertAllCommitted(cluster: ReplicaCluster, responses: (Produced 
   assert.equal(new Set(responses.map((response) => response?.baseOffset)).size, count);
 }
 
-test('after the wait each partition of a request has its own outcome', async () => {
+test('each partition of a request has its own result after the replication wait', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 2, partitions: 6 });
   const led = [0, 2, 4];
   for (const partition of led) {
@@ -128,7 +128,7 @@ test('other requests are served while more bytes than fit in memory wait for a f
   await assertAllCommitted(cluster, responses, load);
 });
 
-test('other requests are served while more than the cross-shard in-flight limit wait for a follower', async () => {
+test('other requests are served while the requests waiting for a follower exceed the cross-shard in-flight limit', async () => {
   const load = { producers: 8, requestsEach: 300, valueBytes: 10 };
   const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '5000']]));
   await assertServes(cluster, 10);

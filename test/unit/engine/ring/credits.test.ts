@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CreditWindow, slotOf } from '#engine/ring/credits.ts';
 
-test('at most the capacity is outstanding, each in a slot of its own', () => {
+test('outstanding credits never exceed the capacity, and each has its own slot', () => {
   const credits = new CreditWindow(4);
   const tokens = [0, 1, 2, 3].map(() => credits.acquire());
   assert.deepEqual(tokens.map(slotOf).sort(), [0, 1, 2, 3]);

@@ -58,7 +58,7 @@ function peers(slots: number, credits: number, control: number) {
   return [new Peer(there, back, credits, control), new Peer(back, there, credits, control)] as const;
 }
 
-test('two peers that fill both rings with requests and control still respond to each other', () => {
+test('two peers that fill both rings with requests and control messages still respond to each other', () => {
   // As tight as the limits allow: 2 × 12 + 4 + 4 = 32.
   const [a, b] = peers(32, 12, 4);
   for (let round = 0; round < 200; round++) {

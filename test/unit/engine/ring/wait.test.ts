@@ -29,7 +29,7 @@ test('only a sleeping thread is woken, and only once', async () => {
   });
 });
 
-test('a bell that rang between the flag and the sleep keeps the thread awake', () => {
+test('a doorbell that rings after the flag is set but before the sleep keeps the thread awake', () => {
   const doorbells = createDoorbells(1);
   const sleeper = new Sleeper(doorbells, 0, () => assert.fail('there was no wait'));
   sleeper.prepareToSleep();

@@ -51,7 +51,7 @@ function naive(
   return verdict;
 }
 
-test(`CVE-2024-27309: after adding and removing, ACLs are enforced as a plain list of them (seed ${seed})`, () => {
+test(`CVE-2024-27309: after additions and removals, the index authorizes like a plain list of ACLs (seed ${seed})`, () => {
   const random = new SeededRandom(seed);
   const index = new AclIndex();
   const list = new Map<string, StandardAcl>();

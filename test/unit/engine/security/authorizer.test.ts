@@ -61,7 +61,7 @@ test('each check is audited, even if its decision was cached', () => {
   ]);
 });
 
-test('a check that only shapes a response is audited if it allows something, or never', () => {
+test('a check that only filters a response never audits a denial', () => {
   const audited: string[] = [];
   const authorizer = new Authorizer(settings, ({ operation, isAllowed }) => audited.push(`${operation} ${isAllowed}`));
   authorizer.apply({ all: true, set: [rule('1')], removed: [] });

@@ -19,7 +19,7 @@ const fixed = parseBrokerConfig(
   ]),
 );
 
-test('each listener has the protocol of the map, whatever its case', () => {
+test('each listener gets its protocol from the map, case-insensitively', () => {
   assert.equal(protocolOf(fixed.protocolMap, 'OUTER'), 'SASL_SSL');
   assert.equal(protocolOf(fixed.protocolMap, 'CONTROLLER'), 'SSL');
   const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;

@@ -90,7 +90,7 @@ test('an IP quota applies to any notation of the address, and to host names', ()
   assert.equal(table.limitOfAddress('10.0.0.2'), null);
 });
 
-test('threads count together, and unused time is saved up to a limit', () => {
+test('a quota is shared by all threads, and unused time accumulates up to a limit', () => {
   let nowMs = 1_000_000;
   const buffer = QuotaCells.allocate();
   const one = new QuotaCells(buffer, () => nowMs, 10_000);

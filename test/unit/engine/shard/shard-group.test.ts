@@ -132,7 +132,7 @@ test('each partition has its own result: an error in one does not affect the oth
   );
 });
 
-test('acks=0 gets no reply, and a failure of it closes the connection', async () => {
+test('acks=0 gets no response, and an error closes the connection', async () => {
   const group = new ShardGroup(2, [topic]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
@@ -170,7 +170,7 @@ test('a produce that waits for replicas on a shard that dies gets an error, beca
   }
 });
 
-test('a fetch waits for min_bytes over several shards, and completes when they have come', async () => {
+test('a fetch waits for min_bytes across shards, and completes when enough bytes arrive', async () => {
   const group = new ShardGroup(3, [topic]);
   const producer = group.connect(0);
   const consumer = group.connect(1);
@@ -188,7 +188,7 @@ test('a fetch waits for min_bytes over several shards, and completes when they h
   assert.ok(bytes >= 400, `${bytes} bytes`);
 });
 
-test('a fetch that gets nothing completes when its time is up', async () => {
+test('a fetch without records completes when its max wait expires', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(1);
   consumer.send(fetch(5, fromStart(0, 1, 2), { maxWaitMs: 300 }));
@@ -275,7 +275,7 @@ test('a disconnect during a delayed fetch leaks nothing', async () => {
   assert.equal(fetched(consumer.respondsTo()[0]!).length, 4);
 });
 
-test('a peer that does not read stops being served, and no other peer does', async () => {
+test('a peer that does not read stops being served, while other peers are unaffected', async () => {
   const group = new ShardGroup(2, [topic]);
   const deaf = group.connect(0);
   const other = group.connect(0);

@@ -126,7 +126,7 @@ test('a poison record is isolated by halving its batch, without affecting other 
   assert.deepEqual([accepted.length, accepted.includes(2), queue.records.startOffset], [15, false, 16]);
 });
 
-test('suspects behind half an in-flight batch of other records come with those, as in Apache Kafka', () => {
+test('possible poison records are not isolated if other records fill the first half of their batch, as in Apache Kafka', () => {
   const queue = new Queue('0-5');
   queue.take();
   for (const count of [2, 3]) {
@@ -343,7 +343,7 @@ test('stored batches trip no assertion, even if they overlap, have unknown state
   }
 });
 
-test('only a last delivery after one that was abandoned is suspect, and an uncounted release keeps it', () => {
+test('a final delivery is suspect only if the previous one was abandoned, and stays so after an uncounted release', () => {
   const areSuspects = (queue: Queue) => queue.acquire().map(({ isSuspect }) => isSuspect === true);
   assert.deepEqual(areSuspects(new Queue('0-0', { deliveryLimit: 1 })), [false]);
   for (const isAbandoned of [false, true]) {

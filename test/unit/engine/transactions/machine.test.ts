@@ -348,7 +348,7 @@ test('the number of requests waiting for one transactional ID is limited', () =>
   assert.equal(add(host, producer), errorCode.CONCURRENT_TRANSACTIONS);
 });
 
-test('a change that would lose a decided transaction, or give an epoch out again, is a broken invariant', () => {
+test('losing a decided transaction or reusing an epoch violates an invariant', () => {
   const prepared: Transaction = { ...newTransaction(7n, 60_000, 0), epoch: 3, state: 'PrepareCommit' };
   const complete = completed(prepared, 1);
   assertFollows(prepared, complete);
@@ -414,7 +414,7 @@ test('a call that waits too long for an uncommitted record gets a retriable erro
   assert.deepEqual(host.reply(again), { errorCode: errorCode.CONCURRENT_TRANSACTIONS });
 });
 
-test('a call that waits for an uncommitted record is decided after the timeout that commits it', () => {
+test('a call waiting for an uncommitted record is fenced if the transaction times out meanwhile', () => {
   const host = new TransactionHost();
   const producer = addedInTail(host);
   host.commitsAtOnce = false;

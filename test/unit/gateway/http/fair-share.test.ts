@@ -41,7 +41,7 @@ test('one user cannot take all memory for request bodies', () => {
   bodies.of(callerOf('first'))(30);
 });
 
-test('the addresses of one IPv6 network have one share', () => {
+test('the addresses of one IPv6 network count as one caller', () => {
   const ownerOf = (address: string) => new Caller(null, address).owner;
   assert.equal(ownerOf('2001:db8:0:1:0:0:0:1'), ownerOf('2001:db8:0:1:0:0:0:2'));
   assert.notEqual(ownerOf('192.0.2.1'), ownerOf('192.0.2.2'));

@@ -6,7 +6,7 @@ import { flag, int32, listOf, mapOf, object, oneOf, optional, text } from '../..
 
 const handle = () => undefined;
 
-test('paths keep the names of actions, and each of their parts is described', () => {
+test('paths keep action suffixes, and their parameters are described', () => {
   const routes: Route[] = [
     { method: 'GET', path: '/v3/topics/:topic/configs:alter', summary: '', query: { all: 'boolean' }, handle },
     { method: 'POST', path: '/v3/topics/:topic/configs:alter', summary: '', handle },

@@ -28,13 +28,13 @@ it('rejects cross-site changes on any address', async () => {
   }
 });
 
-it('lets pages use an address behind a proxy that changes the host', async () => {
+it('accepts same-origin requests through a proxy that rewrites the Host header', async () => {
   await using service = await listen({ host: '0.0.0.0', port: 0 }, () => Promise.resolve(new Response('done')));
   const headers = { origin: 'https://kafka.example', 'sec-fetch-site': 'same-origin' };
   assert.equal(await statusOf(service.port, 'POST', headers), 200);
 });
 
-it('serves the configured host names, and blocks other pages from an open address', async () => {
+it('serves the configured host names, and rejects unknown ones', async () => {
   const rules = [
     { host: '127.0.0.1', isOpen: false },
     { host: '0.0.0.0', isOpen: true },

@@ -108,6 +108,6 @@ test('another registry finds the contexts, because each has a record of its own'
   assert.deepEqual(decodeRecord(key, value), { kind: 'context', context: '.ctx', isThere: true });
 });
 
-test('no topic is bound to a subject', async () => {
+test('the associations route returns an empty list', async () => {
   assert.deepEqual(await ask('GET', '/associations/resources/-/orders?resourceType=topic&associationType=value'), []);
 });

@@ -196,7 +196,7 @@ test('groups, defaults and editions are compiled', () => {
   assert.deepEqual([...parsed.encode({ m: { n: 5 } })], [0, 11, 16, 5, 12]);
 });
 
-test('a value of a type that the schema does not know shows its name', () => {
+test('an Any value of an unknown type is shown by its type name', () => {
   const parsed = parseProtobuf(
     'syntax = "proto3"; import "google/protobuf/any.proto"; message A { google.protobuf.Any any = 1; }',
     [],
@@ -221,7 +221,7 @@ test("values use Protobuf's JSON mapping, and times also accept the form of earl
   assert.throws(() => parsed.encode({ misspelt: 5 }), /"misspelt" is unknown/);
 });
 
-test('a registered text is found as the compiled file of a client that asks for the normal form', async () => {
+test('a normalized lookup by compiled file finds a schema that was registered as text', async () => {
   const { registry, register } = registryWith();
   const id = await register('orders', 'PROTOBUF', shop);
   const schema = parseProtobuf(shop, []).formatted('serialized');

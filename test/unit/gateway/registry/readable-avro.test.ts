@@ -6,7 +6,7 @@ import { readableAvro } from '../../../../gateway/registry/avro/readable.ts';
 const shown = (schema: object, value: unknown): unknown =>
   readableAvro(readAvroSchema(JSON.stringify(schema), new Map()), value);
 
-test('decimals, times and uuids are written out', () => {
+test('decimals, times and UUIDs are shown in readable form', () => {
   const decimal = { type: 'bytes', logicalType: 'decimal', precision: 10, scale: 2 };
   assert.equal(shown(decimal, '\u0004\u00d2'), '12.34');
   assert.equal(shown(decimal, '\u00ff'), '-0.01');

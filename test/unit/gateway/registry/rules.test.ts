@@ -128,7 +128,7 @@ test('a value that must be encrypted is not written in plaintext', async () => {
   assert.equal((await payloads.encode(disabled, value)).length, 9);
 });
 
-test('schemas of different groups are not compared', async () => {
+test('schemas in different compatibility groups are not compared', async () => {
   const ofGroup = (major: string, type: string) => ({ schema: `"${type}"`, metadata: { properties: { major } } });
   await configure({ compatibilityGroup: 'major' });
   await register(ofGroup('1', 'string'));

@@ -157,7 +157,7 @@ test('contexts are listed and deleted below the path of a context, too', async (
   assert.deepEqual(await ask('GET', '/contexts'), ['.']);
 });
 
-test('an invalid Avro namespace needs validateNewSchemas=false, and stays usable without it', async () => {
+test('an invalid Avro namespace needs validateNewSchemas=false, and stays usable after that is reset', async () => {
   const body = { schema: schema.replace('"name":"R"', '"name":"R","namespace":"a-bad.namespace"') };
   assert.equal(await codeOf('POST', '/subjects/s/versions', body), 42201);
   await ask('PUT', '/config', { validateNewSchemas: false });

@@ -26,6 +26,6 @@ async function outcomeWith(sourceEpoch: number): Promise<string> {
   return outcome.kind === 'failed' ? outcome.reason : outcome.kind;
 }
 
-test("a high leader epoch marks records as written here only if the source's epoch is known", async () => {
+test("a high leader epoch marks records as locally written only if the source's epoch is known", async () => {
   assert.deepEqual(await Promise.all([-1, 60_000, 0].map(outcomeWith)), ['aligned', 'aligned', 'diverged']);
 });

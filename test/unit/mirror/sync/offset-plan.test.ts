@@ -13,7 +13,7 @@ test('offsets are clamped to the local log', () => {
   assert.deepEqual(offsets, [5, 7, 10]);
 });
 
-test('each rule writes what it should, after offset 5 was copied', () => {
+test('each write rule selects the expected offsets after an earlier copy', () => {
   const copied = new CopiedOffsets(new MemoryMirrorStore());
   const writes = (wanted: number, local: number | null, rule: WriteRule): boolean =>
     copied.plan('g', [at(wanted)], local === null ? [] : [at(local)], rule).write.length > 0;

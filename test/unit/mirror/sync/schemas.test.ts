@@ -56,7 +56,7 @@ test('versions, soft deletions, contexts and settings are planned once, and noth
   assert.deepEqual(planSchemas(state, { versions, configs }).records, []);
 });
 
-test('a conflicting ID or version is not overwritten, and neither are schemas copied that refer to it', () => {
+test('a conflicting ID or version is not overwritten, and schemas that refer to it are not copied', () => {
   const state = stateWith(schema('mine', 1, 1, { schema: '"string"' }), schema('shared', 1, 50));
   const using = (subject: string) => ({ references: [{ name: 'n', subject, version: 1 }] });
   const versions = [

@@ -164,7 +164,7 @@ test("the timestamp limits and the segment time are the source's, whatever its r
   assert.deepEqual(copied({ 'segment.ms': '7200000000' }), { 'segment.ms': '7200000000' });
 });
 
-test('a topic counts as deleted only when its absence lasts, and an empty list proves nothing at first', () => {
+test('a topic counts as deleted only after a sustained absence, and an empty list is not trusted at first', () => {
   const absent = new AbsentTopics({ refreshIntervalMs: 10_000 } as MirrorDefinition);
   const at = (nowMs: number, names: string[], listedCount: number) => {
     const findings = new Findings();

@@ -93,7 +93,7 @@ const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void]
   ],
 ];
 for (const [reason, happen] of troubles) {
-  test(`a run stops and tidies up: ${reason.source}`, async () => {
+  test(`a run stops and cleans up: ${reason.source}`, async () => {
     const cluster = lopsided();
     cluster.after(2.5 * minuteMs, () => happen(cluster));
     await assert.rejects(

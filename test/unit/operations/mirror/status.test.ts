@@ -77,7 +77,7 @@ test('the advice for a rejected batch names the command that tries it again', ()
   assert.match(mirrorProblems(statusOf(broker(1), failing('rejected')))[0]!.advice, /mirror recover old` try again/);
 });
 
-test('producers are not fenced while the mirror lags far or aligns', () => {
+test('producers are not fenced while the mirror is far behind or aligning', () => {
   assert.deepEqual(fenceBlockers(statusOf(broker(1), broker(2))), []);
   assert.match(fenceBlockers(statusOf(broker(1), broker(2, { lagSeconds: 60 }))).join(), /below 10 s.*in orders/);
   assert.match(fenceBlockers(statusOf(broker(1), broker(2, { mirroring: 0, aligning: 1 }))).join(), /LOG_ALIGNMENT/);

@@ -13,7 +13,7 @@ function commit(checker: OneOwnerAPartition, by: GroupMember, outcome: CommitOut
   checker.onCommitResponse(sent, outcome);
 }
 
-test('the earlier owner of a partition commits nothing more for it', () => {
+test("a partition's previous owner commits no more offsets for it", () => {
   const checker = new OneOwnerAPartition();
   checker.owned(member('a', 3), [0, 1]);
   commit(checker, member('a', 3));

@@ -93,7 +93,7 @@ test('schemas that could not be decoded safely are refused', () => {
   assert.throws(() => build(early), /not flexible/);
 });
 
-test('versions', () => {
+test('version ranges are parsed, formatted and turned into conditions', () => {
   for (const text of ['none', '3', '3+', '3-7']) assert.equal(formatVersions(parseVersions(text)), text);
   for (const text of ['', '7-3', 'x', '1-']) assert.throws(() => parseVersions(text));
   const context = { lowest: 2, highest: 9 };

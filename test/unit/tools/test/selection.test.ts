@@ -38,7 +38,7 @@ test('a file needs a program if it imports the skip helper, directly or indirect
   }
 });
 
-test('no test is lost, and every kind that needs only Node is in the short run', () => {
+test('every test file is selected once, and the short run covers every Node-only kind', () => {
   const files = globSync('test/**/*.test.ts', { cwd: repositoryRoot });
   const table = readFileCosts();
   const { short, needingPrograms, long } = selectFiles(files, filesNeedingPrograms(), table);

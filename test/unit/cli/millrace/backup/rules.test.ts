@@ -14,7 +14,7 @@ import { offsetAt, type PartitionEntry, type SegmentEntry } from '../../../../..
 
 const hourMs = 3_600_000;
 
-test('prune keeps by count, age and day, and the newest of each series', () => {
+test('prune retains backups by count, age and day, and keeps the newest of each series', () => {
   const all = [1, 2, 25, 26, 49, 50].map((hour) => ({
     id: `${hour}`,
     clusterId: 'a',

@@ -37,7 +37,7 @@ test('percentiles are at most 0.8% or a microsecond above the exact ones, also a
   assert.ok(Number.isNaN(new Histogram().percentileMs(50)));
 });
 
-test('the latencies of a batch are counted like those of its single records', () => {
+test("a batch's latencies are counted as if its records were added individually", () => {
   fc.assert(
     fc.property(integers(0, 800_000), integers(0, 800), integers(1, 2000), (first, step, count) => {
       // Eighths of a millisecond are exact in binary.
@@ -49,7 +49,7 @@ test('the latencies of a batch are counted like those of its single records', ()
   );
 });
 
-test('the ledger counts lost and duplicated records as a list of all batches does', () => {
+test("the ledger's counts of lost and duplicated records match a full list of batches", () => {
   const event = fc.record({ isSent: fc.boolean(), partition: integers(0, 1), crc: fc.constantFrom(1, 2, 2 ** 32 - 1) });
   fc.assert(
     fc.property(fc.array(event, { maxLength: 60, size: 'max' }), (events) => {
@@ -167,7 +167,7 @@ test('the search finds the highest passing rate to within 8%, and lowers a rate 
   assert.ok(confirmed <= 4e5 && confirmed > 3e5);
 });
 
-test('growth ends at the target, and every step before adds whole topics', () => {
+test('the partition count ends at the target, and each earlier step adds whole topics', () => {
   fc.assert(
     fc.property(fc.oneof(integers(1, 50), integers(1, 1e7)), integers(1, 100), (count, steps) => {
       const { perTopic, counts } = stepsTo(count, steps);
@@ -212,7 +212,7 @@ function partitionsOf(topics: number, perTopic: number) {
   });
 }
 
-test('every partition and client has one thread, and clients that divide evenly keep to one topic', () => {
+test('each partition and client belongs to one thread, and clients use a single topic if they divide evenly', () => {
   const count = integers(1, 12);
   fc.assert(
     fc.property(integers(1, 4), count, count, count, count, (topics, perTopic, producers, consumers, maxThreads) => {

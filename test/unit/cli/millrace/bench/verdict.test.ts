@@ -56,7 +56,7 @@ test('equal sides differ in under 2% of the trials, and are within noise if the 
   }
 });
 
-test('a twofold difference is always found with 10% noise, and hardly ever passes with more', () => {
+test('a twofold difference is always detected at 10% noise, and is rarely dismissed at higher noise', () => {
   assert.equal(verdictsOn(2, 0.1, 5).worse, trials);
   assert.equal(verdictsOn(0.5, 0.1, 5).better, trials);
   for (const noise of [0.2, 0.5, 1]) {

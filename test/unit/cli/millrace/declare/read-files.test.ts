@@ -43,7 +43,7 @@ quotas:
   - {user: <default>, client-id: shop, request_percentage: 12.5}
 `;
 
-test('values stay as they are written, and anchors and defaults fill in what a topic lacks', () => {
+test('values are kept verbatim, and anchors and defaults fill in missing topic settings', () => {
   const declared = read(own);
   const configs = new Map([
     ['retention.ms', '9223372036854775807'],

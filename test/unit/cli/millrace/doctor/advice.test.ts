@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nameAddress } from '../../../../../cli/millrace/doctor/advice.ts';
 
-test('the advice names the line to write, and where', () => {
+test('the advice gives the config line to set, and its location', () => {
   const asked = { host: 'broker1.example.com', port: 9092 };
   const local = nameAddress(
     asked,

@@ -11,7 +11,7 @@ import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 const service = 54_321;
 const skip = process.geteuid?.() !== 0 && 'only root can act as another user';
 
-test("root formats as the owner of the parent, and a node names the owner of root's directory", { skip }, async (t) => {
+test("root formats as the parent's owner, and a node reports a root-owned directory", { skip }, async (t) => {
   const home = tempDirFor(t);
   chmodSync(home, 0o755);
   chownSync(home, service, service);

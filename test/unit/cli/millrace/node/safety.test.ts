@@ -25,7 +25,7 @@ test('a broker may stop if every partition keeps its minimum ISR', () => {
   assert.deepEqual(risks([1, 2], [1, 2], 2), lasting);
 });
 
-test('a controller may stop if a majority of the voters works without it', () => {
+test('a controller may stop if a majority of the voters remains available', () => {
   const risks = (id: number, members: QuorumMember[]) =>
     risksOfStop(id, [], () => 1, members).map(({ isLasting }) => isLasting);
   const silent = member(3, { role: 'silent' });

@@ -185,7 +185,7 @@ test('between two backups, the earlier one supplies records that were later dele
   assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
 });
 
-test('segments of a later backup are not borrowed if their indexes lack the epochs of the first ones', () => {
+test("a later backup's segments are not borrowed if their indexes lack the earlier leader epochs", () => {
   const [first, second, third] = [segment(0, 9), segment(10, 19, 1), segment(20, 29, 2)];
   const borrowed = (...later: SegmentEntry[]) =>
     starts(borrowable(joined(partition(first, second), partition(...later), 5), 30));

@@ -96,7 +96,7 @@ test('each special timestamp requires its minimum version', async () => {
   }
 });
 
-test('unknown topics and partitions, partitions led elsewhere, unknown isolation', async () => {
+test('unknown partitions, partitions led elsewhere and an unknown isolation level return errors', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('elsewhere', { state: { leader: 2, replicas: [1, 2], isr: [1, 2] } });

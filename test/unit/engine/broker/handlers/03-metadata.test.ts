@@ -127,7 +127,7 @@ test('missing topics are auto-created if both client and broker allow it', async
   assert.deepEqual(strict.created, []);
 });
 
-test('leaders that are down, or not on this listener', async () => {
+test('a leader that is down or lacks the listener is reported with an error', async () => {
   const elsewhere = { listener: 'INTERNAL', host: 'h', port: 1, securityProtocol: 0 };
   const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(3, { endpoints: [elsewhere] })] });
   broker.addTopic('gone', { state: { leader: 2, replicas: [2], isr: [2] } });

@@ -144,7 +144,7 @@ test('configs for all brokers are checked against the settings of the broker tha
   assert.deepEqual(seen, [['']]);
 });
 
-test('the controller is not asked if this broker has decided everything', async () => {
+test('the controller is not contacted if the broker has handled every resource', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const responses = await alter(broker, [

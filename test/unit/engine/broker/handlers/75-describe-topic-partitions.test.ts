@@ -123,7 +123,7 @@ test('cursors that do not fit the names, and empty names, fail every topic', asy
   ]);
 });
 
-test('replicas, eligible leaders and brokers that are down', async () => {
+test('replicas, eligible leader replicas and offline replicas are described', async () => {
   const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2, { fenced: true })] });
   broker.addTopic('a', {
     state: { leader: 2, leaderEpoch: 4, replicas: [1, 2], isr: [2], elr: [1], lastKnownElr: [2] },

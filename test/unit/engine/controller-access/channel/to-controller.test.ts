@@ -142,7 +142,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await ofOwn.response()).topics[0]?.errorCode, 0);
   });
 
-  it('if the controller resigns during a request, the next one decides what was not committed', async () => {
+  it('if the controller resigns during a request, its successor handles the uncommitted part', async () => {
     const cluster = new ChannelCluster([1, 2, 3]);
     const toController = cluster.broker(9);
     cluster.elect(1);

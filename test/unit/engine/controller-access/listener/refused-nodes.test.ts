@@ -7,7 +7,7 @@ import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
 import { userAt } from '../../../../support/samples/random-acls.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
-test('the log names super.users and each node that it lacks, once', () => {
+test('each node missing from super.users is logged once', () => {
   const logger = new MemoryLogger();
   const refused = refusedNodes(logger);
   const request = (key: number, user: string) => ({ api: apiRow(key), identity: userAt(user, '10.0.0.2') }) as Request;

@@ -120,7 +120,7 @@ test('state initialized before a deletion does not satisfy a later request', () 
   assert.deepEqual([...host.states.keys()], ['a-0', 'a-1']);
 });
 
-test('a deletion that another one has overtaken finds no group', () => {
+test('the second of two concurrent deletions gets GROUP_ID_NOT_FOUND', () => {
   const host = hostWithTopic();
   host.ask(alter('a', [0], 5n));
   const codes: unknown[] = [];

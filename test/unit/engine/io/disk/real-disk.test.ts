@@ -138,7 +138,7 @@ describe('a directory that responds at memory speed', () => {
     assert.equal(await readsAtOnce(calls, file), isKept);
   });
 
-  it('asks the kernel about recent bytes too, and leaves its read-ahead to the pool', {
+  it('checks the page cache for recent bytes too, and leaves read-ahead to the pool', {
     skip: isPortable,
   }, async (t) => {
     const root = tempDirFor(t);

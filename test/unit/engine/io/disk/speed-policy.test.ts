@@ -60,7 +60,7 @@ for (const [stallMs, periodMs] of [
   [500, 2000],
   [15, 100],
 ]) {
-  it(`spares a thread nearly all stalls of ${stallMs} ms in every ${periodMs}`, () => {
+  it(`shields a thread from nearly all stalls of ${stallMs} ms every ${periodMs} ms`, () => {
     const policy = new SpeedPolicy();
     let nowMs = 0;
     let blockedMs = 0;

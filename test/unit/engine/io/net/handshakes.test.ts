@@ -42,7 +42,7 @@ test('a client is served behind any number of handshakes that never finish', () 
   }
 });
 
-test('only a few steps run at a time, and handshakes that have begun go before newcomers', () => {
+test('only a few steps run at a time, and started handshakes take priority over new ones', () => {
   const clock = new SteppedClock();
   const handshakes = new Handshakes(clock, (run) => void clock.schedule(1, run));
   let [running, begun, served] = [0, 0, 0];

@@ -202,7 +202,7 @@ describe('transport', () => {
     assert.ok(server.unsentBytes() - before > 100 * count, `${server.unsentBytes() - before} for ${count}`);
   });
 
-  it('identifies the oldest memory that a peer holds by not reading, as long as it stays the same', async (t) => {
+  it('returns a stable token for the oldest write that the peer has not read', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     client.pauseReading();
     // This write has no callback.

@@ -385,7 +385,7 @@ test('min.compaction.lag.ms protects recent records, and max.compaction.lag.ms b
   assert.equal((await planOf(log, due + 1)).isDue, true);
 });
 
-test('an active segment of a compacted topic rolls when max.compaction.lag.ms is over', async () => {
+test('the active segment of a compacted topic rolls when max.compaction.lag.ms has elapsed', async () => {
   for (const cleanupCompact of [true, false]) {
     const fixture = logFixture();
     const choices = { config: { ...config, segmentBytes: 1 << 20, maxCompactionLagMs: 1000, cleanupCompact } };

@@ -48,7 +48,7 @@ async function validate(bytes: Uint8Array, topic: HostileTopic, nowMs: number): 
   return completed.replacement ?? batch;
 }
 
-describe('our responses', () => {
+describe('each hostile batch gets the expected response', () => {
   const nowMs = Date.now();
   for (const { name, topic, bytes, ours, recordErrors } of hostileCases(nowMs)) {
     test(name, async () => {

@@ -66,7 +66,7 @@ test('a mutated batch with a valid checksum is accepted only if every record can
   );
 });
 
-test('rubbish is rejected, and nothing beyond its length is read', () => {
+test('garbage is rejected, and nothing beyond its length is read', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(40), (bytes, at) => {
       const place = new Uint8Array(at + bytes.length);

@@ -76,7 +76,7 @@ for (const [kind, keys] of Object.entries(tables)) {
   });
 }
 
-test('keys that the log does not name have no effect', () => {
+test('keys omitted from the startup log are marked as having no effect', () => {
   for (const name of unnamedKeys) assert.equal(nodeKeys.get(name)?.hasEffect, false, name);
 });
 

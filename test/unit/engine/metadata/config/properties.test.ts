@@ -16,7 +16,7 @@ import fc from '../../../../support/samples/fast-check.ts';
 
 const parse = (text: string) => Object.fromEntries(parseProperties(text));
 
-test('comments, separators, continuations and escapes', () => {
+test('comments, separators, continuations and escapes are parsed', () => {
   assert.deepEqual(parse('# a=b\n! c=d\n\n a = b \n c:d\ne f\ng'), { a: 'b ', c: 'd', e: 'f', g: '' });
   assert.deepEqual(parse('a=1,\\\n   2,\\\r\n\t3\nb=x'), { a: '1,2,3', b: 'x' });
   assert.deepEqual(parse('a\\ b\\=c=\\u0041\\t\\q\\\\'), { 'a b=c': 'A\tq\\' });

@@ -45,7 +45,7 @@ test('the values for "never" and "forever" are recognized', () => {
   assert.equal(of({ 'log.retention.hours': '2147483647' }).retentionMs, 2147483647 * 3_600_000);
 });
 
-test('both, either and neither cleanup policy', () => {
+test('cleanup.policy may contain both policies, one or neither', () => {
   const policy = (own: string) => {
     const config = of({}, { 'cleanup.policy': own });
     return [config.cleanupDelete, config.cleanupCompact];

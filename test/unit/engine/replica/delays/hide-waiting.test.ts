@@ -28,7 +28,7 @@ function fetched(batches: Uint8Array[], fetchOffset: number) {
   return [offsets, seenIn(visible, fetchOffset).nextOffset];
 }
 
-test('a client that exposes control records passes waiting records without getting a marker', () => {
+test('a client that exposes control records skips delayed records without receiving a marker', () => {
   assert.deepEqual(fetched([waiting(0), waiting(1)], 0), [[], 2]);
   assert.deepEqual(fetched([plain(5), waiting(6), waiting(7)], 5), [[5], 6]);
   assert.deepEqual(fetched([waiting(6), waiting(7)], 6), [[], 8]);

@@ -97,7 +97,7 @@ test("if the leader dies around a record's due time, the next leader delivers it
   }
 });
 
-test('after an unclean election a replica forgets the waiting records that it truncated, and knows the new ones', async () => {
+test('after an unclean election, a replica drops the delayed records that it truncated and tracks the new ones', async () => {
   const { cluster, send, values, partition } = await start({}, { nodes: 2 });
   const topic = cluster.controller.topics[0]!;
   await send([{ value: 'kept', afterMs: 5000 }]);
@@ -121,7 +121,7 @@ test('after an unclean election a replica forgets the waiting records that it tr
   assert.deepEqual(await values(), ['kept', 'new']);
 });
 
-test('a waiting record that is damaged on disk is not delivered, and those of other batches are', async () => {
+test('a corrupt delayed record is not delivered, but those of other batches are', async () => {
   const { cluster, send } = await start({}, { nodes: 1 });
   await send([{ value: 'damaged', afterMs: 300 }]);
   await send([{ value: 'whole', afterMs: 300 }]);
@@ -140,7 +140,7 @@ test('a waiting record that is damaged on disk is not delivered, and those of ot
   );
 });
 
-test('a waiting record that is larger than one step of replay is delivered', async () => {
+test('a delayed record larger than one replay step is delivered', async () => {
   const { cluster, send, values } = await start({ 'max.message.bytes': '3000000' }, { nodes: 1 });
   await send([{ value: 'small', afterMs: 100 }]);
   assert.equal((await send([{ value: 'large'.padEnd(1_500_000), afterMs: 200 }])).errorCode, 0);
@@ -148,7 +148,7 @@ test('a waiting record that is larger than one step of replay is delivered', asy
   assert.deepEqual(await values(), ['small', 'large']);
 });
 
-test('retention stops at a waiting record on all replicas, and continues after it', async () => {
+test('retention stops at a delayed record on all replicas, and resumes after its delivery', async () => {
   const { cluster, send, values, fill, partition } = await start({
     'internal.segment.bytes': '1000',
     'retention.bytes': '1500',
@@ -162,7 +162,7 @@ test('retention stops at a waiting record on all replicas, and continues after i
   assert.equal((await values()).at(-1), 'kept');
 });
 
-test('DeleteRecords cancels the waiting records before its offset, which makes room below the limit', async () => {
+test('DeleteRecords cancels the delayed records before its offset, so they no longer count towards the limit', async () => {
   const { cluster, send, values, partition } = await start({ 'millrace.delayed.max.records': '3' }, { nodes: 1 });
   const waits = (value: string): SampleRecord => ({ value, afterMs: 200 });
   assert.equal((await send(['a', 'b', 'c'].map(waits))).errorCode, 0);
@@ -175,7 +175,7 @@ test('DeleteRecords cancels the waiting records before its offset, which makes r
   assert.deepEqual(await values(), ['plain', 'c', 'd']);
 });
 
-test('compaction keeps a waiting record, and a follower that misses its copy does not deliver it again', async () => {
+test('compaction keeps a delayed record, and a follower that misses its copy does not deliver it again', async () => {
   const configs = {
     'internal.segment.bytes': '1000',
     'cleanup.policy': 'compact',
@@ -203,7 +203,7 @@ test('compaction keeps a waiting record, and a follower that misses its copy doe
   assert.deepEqual([partition().role, ofKey.at(-1), ofKey.includes('stale')], ['leader', 'newest', false]);
 });
 
-test('after the config is removed, waiting records are still delivered once, even by a new replica, and new ones are not delayed', async () => {
+test('after the config is removed, delayed records are still delivered once, even by a new replica, and new ones are not delayed', async () => {
   const { cluster, topicConfigs, send, values, files, partition } = await start({}, { nodes: 2 });
   cluster.kill(2);
   cluster.fence(2);
@@ -227,7 +227,7 @@ test('after the config is removed, waiting records are still delivered once, eve
   for (const id of [1, 2]) assert.deepEqual(await values(id), ['after', 'before']);
 });
 
-test('a log that moves to another directory keeps its waiting records and its checkpoint', async () => {
+test('a log directory move keeps delayed records and their checkpoint', async () => {
   const { cluster, send, values, files, partition } = await start({}, { nodes: 1, directories: 2, diskMs: 1 });
   await send(Array.from({ length: 40 }, (_, index) => ({ value: `v${index}`, afterMs: 10 + 10 * index })));
   const target = 1 - partition().logDirectory;
@@ -241,7 +241,7 @@ test('a log that moves to another directory keeps its waiting records and its ch
   assert.ok(files(1).includes(`d${target}/${clusterTopic}-0/${delayFileName}`));
 });
 
-test('a start reads only what came after the checkpoint, and the whole log if that is damaged', async () => {
+test('startup replays from the checkpoint, or the whole log if the checkpoint is corrupt', async () => {
   for (const isDamaged of [false, true]) {
     const { cluster, send, values, fill, partition } = await start({}, { nodes: 1 });
     await send([{ value: 'a', afterMs: 400 }]);
@@ -269,7 +269,7 @@ test('a topic without the config has no delay state', async () => {
 });
 
 for (const hasKey of [false, true]) {
-  test(`batches in which an old producer has set the bits are served as they are, ${hasKey ? 'with' : 'without'} the key`, async () => {
+  test(`batches whose delay bits an old producer set are served unchanged, ${hasKey ? 'with' : 'without'} the config`, async () => {
     const { cluster, send, partition } = await start({ 'millrace.delayed.delivery': String(hasKey) }, { nodes: 2 });
     const { log } = partition();
     const stored: Uint8Array[] = [];

@@ -110,7 +110,7 @@ test('an open follower that sleeps through an election is woken by the new leade
   assert.equal(logOf(cluster, 3).logEndOffset, 2);
 });
 
-test('a follower that died in its sleep leaves the ISR when a record needs it, and only then', async () => {
+test('a sleeping follower that dies leaves the ISR only when a record needs it', async () => {
   const cluster = await start({ 'replica.lag.time.max.ms': '500' });
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
   cluster.kill(3);
@@ -121,7 +121,7 @@ test('a follower that died in its sleep leaves the ISR when a record needs it, a
   assert.equal(cluster.state(0).partitionEpoch, 1, 'the follower that only slept never left');
 });
 
-test('a follower that could not be woken catches up when it can', async () => {
+test('a follower that missed a wake-up catches up later', async () => {
   const cluster = await start(shortIdle);
   await pass(cluster, 100);
   cluster.network.cut('1', '3');
@@ -189,7 +189,7 @@ test('a record waits for a follower whose join the controller has accepted befor
   assert.equal(produced?.errorCode, errorCode.REQUEST_TIMED_OUT);
 });
 
-test('a leader stays open while it knows more about its ISR than the image does', async () => {
+test('a leader stays open until the metadata image has its latest ISR', async () => {
   const cluster = await start(shortIdle);
   await produce(cluster, 1);
   cluster.fence(3);

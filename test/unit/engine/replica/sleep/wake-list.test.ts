@@ -61,7 +61,7 @@ test('a leader without a wake list gets one plain request, even if it replaces o
   assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
 });
 
-test('an error or a page of an impossible shard makes a listener retry later', () => {
+test('a listener retries after an error or a page with an invalid shard', () => {
   const impossible = { shard: 2 ** 30, generation: 1, position: 0, entries: [] };
   for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
     const { clock, listener, requests, respond } = listening();

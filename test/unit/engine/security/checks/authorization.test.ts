@@ -158,7 +158,7 @@ const tables: readonly (readonly [string, readonly Pick<Api<never>, 'key' | 'aut
 ];
 
 for (const [title, apis] of tables) {
-  test(`CVE-2026-41115: in the table of ${title}, each check asks for what its row names, and no more`, async () => {
+  test(`CVE-2026-41115: each check requires exactly the permissions listed in the table of ${title}`, async () => {
     let count = 0;
     for (const { key, authorize } of apis) {
       if (authorize === 'atController' || authorize.check === unchecked) continue;
@@ -170,7 +170,7 @@ for (const [title, apis] of tables) {
   });
 }
 
-test('the check of each private API asks for what its row names, and no more', async () => {
+test('each private API requires exactly the permissions listed in its row', async () => {
   const checked = privateApis.filter(({ authorize }) => authorize.check !== unchecked);
   assert.ok(checked.length >= 5);
   for (const { name, carrierKey, authorize } of checked) {

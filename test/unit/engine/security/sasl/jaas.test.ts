@@ -34,7 +34,7 @@ test('several modules follow one another', () => {
   );
 });
 
-test('a text that Apache Kafka refuses is refused, and no part of a password is shown', () => {
+test('a config that Apache Kafka rejects is rejected, without revealing any part of a password', () => {
   const texts: readonly (readonly [text: string, message: RegExp])[] = [
     ['', /Login module not specified/],
     ['   // nothing', /Login module not specified/],

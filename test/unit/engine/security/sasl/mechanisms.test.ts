@@ -96,7 +96,7 @@ test('a delegation token authenticates as its owner until it expires', async () 
   assert.equal((await login('none')).kind, 'refused');
 });
 
-test('CVE-2017-12610: SASL authzid let one user be another', async () => {
+test('CVE-2017-12610: a SASL authzid cannot impersonate another user', async () => {
   const plain = plainServer(new Map([['alice', 'a']]), digests);
   assert.equal((await plain.next(utf8('bob\0alice\0a'))).kind, 'refused');
   assert.equal((await plain.next(utf8('alice\0alice\0a'))).kind, 'authenticated');
@@ -108,7 +108,7 @@ test('CVE-2017-12610: SASL authzid let one user be another', async () => {
   assert.equal(oauth.kind, 'refused');
 });
 
-test('CVE-2024-56128: SCRAM server did not compare the final nonce', async () => {
+test('CVE-2024-56128: the SCRAM server verifies the final nonce', async () => {
   const users = await usersWith('alice', 'a');
   const authenticateWith = async (change: (final: string) => string): Promise<SaslStep> => {
     const client = new ScramClient(sha256, { name: 'alice', password: 'a' }, digests);
@@ -160,7 +160,7 @@ test('a recorded SASL exchange cannot be replayed', async () => {
   assert.equal((await second.next(final!)).kind, 'refused');
 });
 
-test('CVE-2021-38153: secrets compared with early exit', async () => {
+test('CVE-2021-38153: secrets are compared in constant time', async () => {
   const compared: number[] = [];
   const watched: Digests = {
     ...digests,

@@ -163,7 +163,7 @@ test('sessions agree with the full scan in random histories, and no wake-up is l
   assert.ok(comparedCount > 1000, `only ${comparedCount} idle partitions were compared`);
 });
 
-test('a fetch that copies much yields between partitions, and still responds once with all of them', async (t) => {
+test('a large fetch yields between partitions, and still returns them all in one response', async (t) => {
   const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions });
   t.mock.property(turnLimits, 'copiedBytes', 1);
   for (const index of all) await produce(cluster, index);

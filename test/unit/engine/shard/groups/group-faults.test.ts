@@ -177,7 +177,7 @@ test('a group with the longest possible id can commit and delete any number of o
   assert.ok(written < (2 * indexes.length + 2) * 33_000, `${written} bytes were written`);
 });
 
-test('after a failure a partition of groups is read again, and its shard continues', async () => {
+test('after a failure, an offsets partition is reloaded and its shard keeps running', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const { replicas } = group.shards[owner]!;

@@ -156,7 +156,7 @@ test('pipelined commits are written in order, and are visible to later requests'
   assert.equal(groups[0]!.topics[0]!.partitions[0]!.metadata, 'commit 4');
 });
 
-test('a partition that is led again is loaded in slices; new calls learn that it is loading, and waiting ones that it moved', async () => {
+test('a re-elected partition loads in slices; new calls are told that it is loading, and waiting ones that it moved', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const shard = group.shards[owner]!;

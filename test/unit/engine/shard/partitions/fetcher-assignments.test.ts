@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FetcherAssignments } from '#engine/shard/partitions/fetcher-assignments.ts';
 
-test('a fetcher gets no more partitions than it can iterate over quickly, and those that leave make room', () => {
+test("a fetcher's partition count is limited, and removed partitions free their slots", () => {
   const places = new FetcherAssignments();
   const taken = Array.from({ length: 5000 }, () => places.take('1/0'));
   const counts = Map.groupBy(taken, (number) => number);

@@ -181,7 +181,7 @@ test('a session that is opened again on another shard keeps its locks when the o
   assert.equal(await again.settle([0, 0, accept]), 'NONE');
 });
 
-test('1,000 members take turns although their fetches run out of time', async () => {
+test('1,000 members are served in turn even though their fetches time out', async () => {
   const world = await ShareWorld.start();
   const members = Array.from({ length: 1000 }, (_, index) => world.member(`m${index}`));
   await Promise.all(members.map((member) => member.fetch()));

@@ -78,7 +78,7 @@ test('a partition that could not be read is read later, even if no call arrives'
   assert.deepEqual(await fetched(), ['kept']);
 });
 
-test('a partition is not closed as idle while it is loaded', async () => {
+test('a partition is not closed as idle while it is loading', async () => {
   const { group, owner, row, log, fetched } = await withOffset();
   const { replicas } = group.shards[owner]!;
   const readInto = log.readInto.bind(log);

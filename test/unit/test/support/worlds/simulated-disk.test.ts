@@ -92,7 +92,7 @@ it('injects full disks, short writes and sync failures', async () => {
   assert.ok(!faulty.isOnline() && faulty.offlineReason !== null);
 });
 
-it('enumerates crash states with the marks that hold in them', async () => {
+it('enumerates crash states, each with the marks reached before the crash', async () => {
   const recording = new RecordingDisk<string>(new SimulatedDisk());
   const calls = new DiskCalls(recording);
   const file = recording.file('f');

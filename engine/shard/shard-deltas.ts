@@ -100,6 +100,8 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
       yield;
     }
   }
+  // A check that ran between the slices may have cached a result from a log's old config.
+  if (delta.brokerConfigs !== null || changed.size > 0) configChanged(parts);
   yield* applyRows(parts, delta);
 }
 

@@ -95,6 +95,8 @@ function planOf(
   const isDue = dirtyRatio > minCleanableDirtyRatio || (isOld && cleanableBytes > 0);
   const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : largestTimestampMs(young) + minCompactionLagMs;
   const freedMs = state.keptOffset < bound ? nowMs + keptCheckIntervalMs : Number.POSITIVE_INFINITY;
-  const nextCheckMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, oldestMs + maxCompactionLagMs));
+  // A flush in progress makes more segments cleanable without a new record.
+  const flushedMs = state.recoveryPoint < state.activeSegment!.baseOffset ? nowMs : Number.POSITIVE_INFINITY;
+  const nextCheckMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, flushedMs, oldestMs + maxCompactionLagMs));
   return { firstDirtyOffset, firstUncleanableOffset, dirtyRatio, isDue, nextCheckMs };
 }

@@ -442,3 +442,10 @@ test('a log whose records all have timestamp 0 is cleaned, even after it was reo
     assert.equal(log.logEndOffset, logEndOffset);
   }
 });
+
+test('a log whose sealed segments are not durable yet is checked again without new records', async (t) => {
+  const { fixture, log } = await filled();
+  t.mock.getter(log.state, 'recoveryPoint', () => 0);
+  const { isDue, nextCheckMs } = await planOf(log, fixture.clock.nowMs);
+  assert.deepEqual([isDue, nextCheckMs], [false, fixture.clock.nowMs + 1]);
+});

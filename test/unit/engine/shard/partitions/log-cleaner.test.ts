@@ -4,6 +4,7 @@ import type { CleaningJobs } from '#engine/log/compaction/cleaning-request.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { Append } from '../../../../../engine/replica/append.ts';
 import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { appendSink } from '../../../../support/worlds/append-sink.ts';
 import { jobsOver } from '../../../../support/worlds/cleaning-jobs.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
@@ -20,12 +21,13 @@ async function dirtyShard(
   replicas: readonly number[],
   clean: (jobs: CleaningJobs) => CleaningJobs['clean'],
   shards = 1,
+  more: { stepsPerSlice?: () => number } = {},
 ) {
   const disk = new SimulatedDisk();
   const checkBatch = (): never => assert.fail('nothing is compressed');
   const jobs = { checkBatch, clean: clean(jobsOver(disk)) };
   const topic = { name: 'keyed', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions, configs, replicas };
-  const group = new ShardGroup(shards, [topic], disk, jobs);
+  const group = new ShardGroup(shards, [topic], disk, jobs, more);
   for (let partition = 0; partition < partitions; partition++) await write(group, partition, 30);
   return group;
 }
@@ -147,4 +149,26 @@ test('a shard with a long backlog lets another shard have the cleaner thread', a
     await group.settle();
   }
   assert.equal(parities.size, 2);
+});
+
+test('a check that overlaps a config change does not keep its outdated results', async (t) => {
+  const group = await dirtyShard(3, [1], (jobs) => jobs.clean, 1, { stepsPerSlice: () => 1 });
+  const [shard] = group.shards;
+  const setLag = (ms: string): void =>
+    shard.apply(shardDelta({ brokerConfigs: { cluster: [['log.cleaner.min.compaction.lag.ms', ms]], broker: [] } }));
+  setLag('600000000');
+  await group.settle();
+  // The delta stays at the first partition until the check is over.
+  const partitions = [...shard.replicas.live()];
+  function* slowly() {
+    group.clock.advance(15_000);
+    shard.cleaner.tick();
+    while (shard.cleaner.isBusy) yield partitions[0];
+    yield* partitions;
+  }
+  t.mock.method(shard.replicas, 'live', slowly, { times: 1 });
+  setLag('0');
+  await group.settle();
+  for (let checks = 0; checks < 10; checks++) await look(group);
+  assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 3);
 });

@@ -93,7 +93,7 @@ export class ApiResponse<Res> {
     longResponses.make(
       context,
       parts,
-      (segments) => context.respondToSegments(segments),
+      (segments) => context.respondWithSegments(segments),
       (error) => this.failed(error),
     );
   }

@@ -207,7 +207,7 @@ export function forwarded<Services>(
     start(request) {
       const onResponse: ResponseCallback = (body) => {
         if (body === null) request.exchange.abort('malformed request');
-        else request.respondToBody([body]);
+        else request.respondWithBody([body]);
       };
       forward(request, onResponse, listener);
       return true;

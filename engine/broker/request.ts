@@ -157,7 +157,7 @@ export class Request {
   }
 
   /** Responds with a body given as segments, some of which may have a release callback (`ExchangePort.respond`). */
-  respondToBody(segments: readonly Sendable[], releases?: Releases): void {
+  respondWithBody(segments: readonly Sendable[], releases?: Releases): void {
     const header = new Uint8Array(this.replyHeaderBytes);
     let bodyBytes = 0;
     for (const segment of segments) bodyBytes += sendableBytes(segment);
@@ -178,7 +178,7 @@ export class Request {
   }
 
   /** Responds with segments, the first of which begins with room for the header. */
-  respondToSegments(segments: readonly Uint8Array[]): void {
+  respondWithSegments(segments: readonly Uint8Array[]): void {
     const bytes = segments.reduce((sum, segment) => sum + segment.length, 0);
     this.writeReplyHeader(segments[0]!, bytes - this.replyHeaderBytes);
     this.exchange.respond(segments);

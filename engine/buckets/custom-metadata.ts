@@ -1,7 +1,7 @@
 // The custom metadata of a segment as Aiven's plugin writes it: tagged fields of Kafka's protocol.
 import { StoreError } from '../base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '../base/segment-store.ts';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { UnknownTaggedField } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';

@@ -3,7 +3,7 @@
  * field (KIP-482), which other brokers and clients skip. In a message it is an optional property.
  */
 import { type Shape, ShapeError } from '../base/json-shapes.ts';
-import { nullIfMalformed } from './null-where-broken.ts';
+import { nullIfMalformed } from './null-if-malformed.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { Reader } from './reader.ts';
 import { emptyBytes, type UnknownTaggedField } from './types.ts';

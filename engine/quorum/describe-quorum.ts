@@ -1,7 +1,7 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { DescribeQuorumRequest } from '../protocol/generated/describe-quorum-request.js';
 import type { DescribeQuorumResponse } from '../protocol/generated/describe-quorum-response.js';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';

@@ -7,7 +7,7 @@ import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { FetcherPartitions, type Followed, type FollowedEntry, type FollowedState } from './fetcher-partitions.ts';

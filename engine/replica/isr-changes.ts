@@ -11,7 +11,7 @@ import {
   type AlterPartitionResponse,
   decodeAlterPartitionResponse,
 } from '../protocol/generated/alter-partition-response.js';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';

@@ -4,7 +4,7 @@ import { encodeListOffsetsRequest } from '../protocol/generated/list-offsets-req
 import { decodeListOffsetsResponse } from '../protocol/generated/list-offsets-response.js';
 import { encodeOffsetForLeaderEpochRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
 import { decodeOffsetForLeaderEpochResponse } from '../protocol/generated/offset-for-leader-epoch-response.js';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FollowedEntry } from './fetcher-partitions.ts';

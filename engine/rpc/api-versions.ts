@@ -3,7 +3,7 @@ import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import { encodeApiVersionsRequest } from '../protocol/generated/api-versions-request.js';
 import { type ApiVersionsResponse, decodeApiVersionsResponse } from '../protocol/generated/api-versions-response.js';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 

@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import { limits } from '../base/limits.ts';
 import type { CallCodecs } from '../broker/services.ts';
 import type { ClusterView } from '../metadata/delta.ts';
-import { nullIfMalformed } from '../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';

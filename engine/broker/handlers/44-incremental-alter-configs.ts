@@ -5,7 +5,7 @@ import { trim } from '../../metadata/config/types.ts';
 import { applyConfigOperation, validateBrokerConfigChange } from '../../metadata/config/validate.ts';
 import { encodeResponse, isTooLong } from '../../protocol/encode-response.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';

@@ -2,7 +2,7 @@ import type { RequestContext, RespondWithBody } from '../../controller/controlle
 import { hasErrorCode } from '../../metrics/error-codes.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';

@@ -1,7 +1,7 @@
 import type { Offset } from '../../base/brands.ts';
 import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { metadataTopicName } from '../../quorum/partition-raft-log.ts';

@@ -9,7 +9,7 @@ import { type ApiRow, apiRow } from '../../protocol/api-table.ts';
 import { encodeResponse } from '../../protocol/encode-response.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';

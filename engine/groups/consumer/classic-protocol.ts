@@ -3,7 +3,7 @@ import {
   encodeConsumerProtocolAssignment,
 } from '../../protocol/generated/consumer-protocol-assignment.js';
 import { decodeConsumerProtocolSubscription } from '../../protocol/generated/consumer-protocol-subscription.js';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { AssignedPartitions } from './assign/types.ts';

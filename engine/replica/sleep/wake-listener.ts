@@ -6,7 +6,7 @@ import { TopicPartitionMap } from '../../base/topic-partition-map.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { encodeOffsetForLeaderEpochRequest } from '../../protocol/generated/offset-for-leader-epoch-request.js';
 import { decodeOffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
-import { nullIfMalformed } from '../../protocol/null-where-broken.ts';
+import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import {
   type EmptyReplicaJoin,

@@ -120,13 +120,13 @@ test('overlapping requests start together, while any other request waits for ear
   const { connection } = setUp(produces.handler, others.handler);
   connection.send(frame(0, 3), frame(0, 3), frame(3, 1), frame(0, 3));
   assert.deepEqual([produces.started.length, others.started.length], [2, 0]);
-  produces.started[1]!.respondToBody([]);
+  produces.started[1]!.respondWithBody([]);
   connection.proceed();
   assert.equal(others.started.length, 0);
-  produces.started[0]!.respondToBody([]);
+  produces.started[0]!.respondWithBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, others.started.length], [2, 1]);
-  others.started[0]!.respondToBody([]);
+  others.started[0]!.respondWithBody([]);
   connection.proceed();
   assert.equal(produces.started.length, 3);
 });
@@ -137,10 +137,10 @@ test('requests overlap only with requests of the same API', () => {
   const { connection } = setUp(produces.handler, commits.handler);
   connection.send(frame(0, 3), frame(8, 2), frame(8, 2), frame(0, 3));
   assert.deepEqual([produces.started.length, commits.started.length], [1, 0]);
-  produces.started[0]!.respondToBody([]);
+  produces.started[0]!.respondWithBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, commits.started.length], [1, 2]);
-  for (const commit of commits.started) commit.respondToBody([]);
+  for (const commit of commits.started) commit.respondWithBody([]);
   connection.proceed();
   assert.deepEqual([produces.started.length, commits.started.length], [2, 2]);
 });
@@ -223,7 +223,7 @@ test('loading a codec blocks later requests on the connection', async () => {
     overlaps: true,
     start(request) {
       order.push('produce');
-      request.respondToBody([]);
+      request.respondWithBody([]);
       return true;
     },
   };

@@ -247,7 +247,7 @@ export class RaftCore {
   #enter(epoch: LeaderEpoch, leaderId: NodeId, role: Role): void {
     assert(epoch > this.epoch || this.leaderId === -1 || this.leaderId === leaderId, 'an epoch has one leader');
     const before = this.role;
-    const leaderBefore = this.respondToLeaderId();
+    const leaderBefore = this.leaderIdForResponse();
     const epochBefore = this.epoch;
     this.epoch = epoch;
     this.leaderId = leaderId;
@@ -259,8 +259,8 @@ export class RaftCore {
       this.#failWaiting();
       this.emit({ type: 'resigned', epoch: before.leadership.epoch });
     }
-    if (passedOver.has('leader') || epoch !== epochBefore || this.respondToLeaderId() !== leaderBefore) {
-      this.emit({ type: 'leader', leaderId: this.respondToLeaderId(), epoch });
+    if (passedOver.has('leader') || epoch !== epochBefore || this.leaderIdForResponse() !== leaderBefore) {
+      this.emit({ type: 'leader', leaderId: this.leaderIdForResponse(), epoch });
     }
   }
 
@@ -341,7 +341,7 @@ export class RaftCore {
   // Messages
 
   /** The leader id to put in responses. A node that led this epoch and has resigned must not be fetched from. */
-  respondToLeaderId(): NodeId {
+  leaderIdForResponse(): NodeId {
     return this.leaderId === this.local.id && this.role.name !== 'leader' ? -1 : this.leaderId;
   }
 
@@ -377,7 +377,7 @@ export class RaftCore {
   }
 
   reply(error: RaftError): { error: RaftError; leaderId: NodeId; epoch: LeaderEpoch } {
-    return { error, leaderId: this.respondToLeaderId(), epoch: this.epoch };
+    return { error, leaderId: this.leaderIdForResponse(), epoch: this.epoch };
   }
 
   #failWaiting(): void {

@@ -181,7 +181,7 @@ export class Raft {
   }
 
   get leaderId(): NodeId {
-    return this.#core.respondToLeaderId();
+    return this.#core.leaderIdForResponse();
   }
 
   get roleName(): string {

@@ -445,7 +445,7 @@ test('a log whose records all have timestamp 0 is cleaned, even after it was reo
 
 test('a log whose sealed segments are not durable yet is checked again without new records', async (t) => {
   const { fixture, log } = await filled();
-  t.mock.getter(log.state, 'recoveryPoint', () => 0);
+  t.mock.getter(Reflect.get(log, 'state'), 'recoveryPoint', () => 0);
   const { isDue, nextCheckMs } = await planOf(log, fixture.clock.nowMs);
   assert.deepEqual([isDue, nextCheckMs], [false, fixture.clock.nowMs + 1]);
 });

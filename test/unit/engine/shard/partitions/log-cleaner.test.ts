@@ -163,7 +163,7 @@ test('a check that overlaps a config change does not keep its outdated results',
   function* slowly() {
     group.clock.advance(15_000);
     shard.cleaner.tick();
-    while (shard.cleaner.isBusy) yield partitions[0];
+    for (let step = 0; step < 200; step++) yield partitions[0];
     yield* partitions;
   }
   t.mock.method(shard.replicas, 'live', slowly, { times: 1 });

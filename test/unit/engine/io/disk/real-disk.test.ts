@@ -337,6 +337,22 @@ describe('descriptors', () => {
   });
 });
 
+it('keeps large and small writes of a file in order under bulk load', async (t) => {
+  const root = tempDirFor(t);
+  const policy = new SpeedPolicy({ ...diskLimits.speed, bulkBytes: 1 });
+  const calls = new DiskCalls(realDisk(root, { policy }));
+  const overwrite = async (name: string): Promise<void> => {
+    const file = calls.disk.file(name);
+    for (let round = 1; round <= 20; round++) {
+      const large = Buffer.alloc(4 * diskLimits.bulkWriteBytes, round);
+      await Promise.all([calls.write(file, 0, large), calls.write(file, 0, Buffer.from(name))]);
+      assert.ok(readFileSync(join(root, name)).equals(large.fill(name, 0, 1)));
+    }
+    await calls.close(file);
+  };
+  await Promise.all(['a', 'b', 'c', 'd'].map(overwrite));
+});
+
 function openPaths(): string[] {
   return execFileSync('bash', ['-c', `readlink /proc/${process.pid}/fd/* || true`], { encoding: 'utf8' }).split('\n');
 }

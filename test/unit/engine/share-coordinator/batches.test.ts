@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StateBatch } from '#engine/protocol/share-state.ts';
-import { combined, tidied } from '#engine/share-coordinator/batches.ts';
+import { combined, normalizeBatches } from '#engine/share-coordinator/batches.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 /** Decides record by record. */
@@ -34,9 +34,9 @@ test(`each record gets the highest count, then the highest state; MILLRACE_SEED=
     });
   for (let round = 0; round < 2000; round++) {
     const [old, added, startOffset] = [some(), some(), random.below(20) - 1];
-    assert.deepEqual(tidied(old, startOffset), slowly(old, startOffset));
+    assert.deepEqual(normalizeBatches(old, startOffset), slowly(old, startOffset));
     assert.deepEqual(
-      combined(tidied(old, -1), tidied(added, -1), startOffset),
+      combined(normalizeBatches(old, -1), normalizeBatches(added, -1), startOffset),
       slowly([...old, ...added], startOffset),
     );
   }

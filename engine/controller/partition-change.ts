@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { DirectoryId, NodeId } from '../base/brands.ts';
-import { noLeader, type PartitionState, sameList } from '../metadata/image/partition-state.ts';
+import { containsAll, noLeader, type PartitionState, sameList } from '../metadata/image/partition-state.ts';
 import { directoryId } from '../protocol/uuid.ts';
 import { completedReassignment } from './reassignment.ts';
 import type { PartitionChange } from './records.ts';
@@ -234,8 +234,4 @@ function noteDirectories(
   });
   const before = partition.replicas.map((id) => directoryOf(partition, id));
   if (!sameList(next, before)) change.directories = next;
-}
-
-function containsAll(list: readonly NodeId[], wanted: readonly NodeId[]): boolean {
-  return wanted.every((id) => list.includes(id));
 }

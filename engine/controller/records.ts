@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { DirectoryId, NodeId, TopicId } from '../base/brands.ts';
-import type { PartitionState } from '../metadata/image/partition-state.ts';
+import { containsAll, type PartitionState } from '../metadata/image/partition-state.ts';
 import type { PartitionChangeMessage } from '../metadata/image/replay.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
@@ -40,10 +40,7 @@ export function partitionRecord(
   leaderEpoch = 0,
 ): MetadataRecord {
   assert(isr.length > 0, 'a new partition must have a replica that can lead');
-  assert(
-    isr.every((id) => replicas.includes(id)),
-    'the ISR must be a subset of the replicas',
-  );
+  assert(containsAll(replicas, isr), 'the ISR must be a subset of the replicas');
   const message = {
     partitionId,
     topicId,

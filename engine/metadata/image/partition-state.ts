@@ -123,3 +123,7 @@ export function sameList<T>(a: readonly T[], b: readonly T[]): boolean {
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
   return true;
 }
+
+export function containsAll(list: readonly NodeId[], wanted: readonly NodeId[]): boolean {
+  return wanted.every((id) => list.includes(id));
+}

@@ -72,9 +72,10 @@ export class DirectTransfers {
       this.writeAlone(file, positionBytes, buffers, nowMs, done);
       return true;
     }
-    const writer = this.writerFor(this.policy.isBulk(nowMs) && totalBytes(buffers) >= diskLimits.bulkWriteBytes);
+    const bytes = totalBytes(buffers);
+    const writer = this.writerFor(this.policy.isBulk(nowMs) && bytes >= diskLimits.bulkWriteBytes);
     if (writer === null) return false;
-    this.gather(writer, file, positionBytes, buffers, done);
+    this.gather(writer, file, positionBytes, buffers, bytes, done);
     return true;
   }
 
@@ -152,9 +153,9 @@ export class DirectTransfers {
     file: RealFile,
     positionBytes: number,
     buffers: readonly Uint8Array[],
+    bytes: number,
     done: Done<number>,
   ): void {
-    const bytes = totalBytes(buffers);
     markWritten(file);
     this.descriptors.touch(file);
     file.changing = true;

@@ -4,7 +4,7 @@ import { isSensitive } from '../../../engine/metadata/config/types.ts';
 
 export const hidden = '[hidden]';
 
-/** Shorter values would match unrelated text by chance. */
+/** Shorter values would cause false positives. */
 const shortestSecret = 6;
 
 /** Patterns that match secrets. All have bounded backtracking. */

@@ -20,7 +20,8 @@ export interface CommonOptions {
 }
 
 /**
- * Interactive users want a quick failure, and a node starts faster than this. Scripts wait for the full call timeout.
+ * How long to wait for a broker at a terminal: short enough to fail quickly, but long enough for a node to start.
+ * Scripts wait for the full call timeout.
  */
 const waitAtTerminalMs = 10_000;
 
@@ -87,7 +88,7 @@ export class Context {
   }
 }
 
-/** Undefined means the call timeout. */
+/** How long to wait for a broker. Returns undefined if the client's call timeout applies. */
 export function waitMsFor(seconds: number | undefined, stderr: object): number | undefined {
   if (seconds !== undefined) return Math.round(1000 * seconds);
   return 'isTTY' in stderr && stderr.isTTY === true ? waitAtTerminalMs : undefined;
@@ -100,7 +101,7 @@ function adviceFor(server: string): string {
   );
 }
 
-/** Column headers in Kafka's terms, for keys whose released names must stay in JSON output. */
+/** Column headers that use Kafka's terms. The keys cannot be renamed, because they are part of the JSON output. */
 const headersByKey: Readonly<Record<string, string>> = {
   firstOffset: 'START OFFSET',
   inSync: 'ISR',

@@ -29,7 +29,7 @@ export function mainKeyOf(layout: Layout, segment: SegmentName): string {
   return `${partitionKeyOf(layout, segment)}${String(segment.startOffset).padStart(20, '0')}-${segment.segmentId}`;
 }
 
-/** `key` is without the prefix. */
+/** `key` must not include the prefix. */
 export function parseSegmentKey(layout: Layout, key: string): SegmentName | null {
   const groups = patterns[layout].exec(key)?.groups;
   if (groups === undefined || !Object.values<string>(endings[layout]).includes(groups.ending)) return null;

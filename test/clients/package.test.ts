@@ -22,7 +22,9 @@ import { nodeRelease, nodeReleases } from './node-release.ts';
 const root = resolve(import.meta.dirname, '../..');
 const maxInstalledBytes = 20_000_000;
 
-/** Starts `millrace` there, creates a topic through its scripts, restores it from a backup, and reads back a record. */
+/**
+ * Starts the installed broker, creates a topic with its scripts, restores the topic from a backup, and reads a record.
+ */
 async function serve({ directory, env }: Installation): Promise<void> {
   const parameters = ['start', '--port', '0', '--json'];
   const node = spawn(join(directory, 'node_modules/.bin/millrace'), parameters, { cwd: directory, env });
@@ -74,7 +76,7 @@ async function readWithKafkaJs(bootstrap: string): Promise<void> {
   }
 }
 
-/** A broker for a test, by `import` and by `require`. */
+/** Starts an embedded broker, loading the package with both `import` and `require`. */
 function embed({ directory, env }: Installation): void {
   const use = `startBroker({ topics: ['a'] }).then(async (broker) => {
     console.log(/^127\\.0\\.0\\.1:\\d+$/.test(broker.address));
@@ -85,7 +87,7 @@ function embed({ directory, env }: Installation): void {
   for (const file of ['use.mjs', 'use.cjs']) assert.equal(run('node', [file], directory, env), 'true\n', file);
 }
 
-/** A worker for a queue, with the codecs that the package brings. */
+/** Runs queue workers, which must decompress records with the package's bundled codecs. */
 function workOffQueue({ directory, env }: Installation): void {
   const use = `import { execFileSync } from 'node:child_process';
     import { startBroker } from 'millrace';
@@ -111,15 +113,15 @@ function workOffQueue({ directory, env }: Installation): void {
 
 const installations = new Map<string, Installation>();
 
-/** The packed file, installed once for each Node. */
+/** Installs the tarball once for each Node executable. */
 function installedBy(node: string): Installation {
   const installation = installations.get(node) ?? installPackage(packedPackage(), node);
   installations.set(node, installation);
   return installation;
 }
 
-describe('the packed file', () => {
-  test('cannot be built before `npm ci`, when it would contain no program', () => {
+describe('the npm tarball', () => {
+  test('cannot be packed before `npm ci` has built dist/', () => {
     const copy = copySources();
     const { status, stderr } = spawnSync('npm', ['pack'], { cwd: copy, encoding: 'utf8' });
     assert.notEqual(status, 0);

@@ -1,4 +1,4 @@
-/** Apache Kafka's tools that move replicas and leaderships, on a cluster of three nodes of ours. */
+/** Runs Apache Kafka's reassignment, leader election and cluster tools against a three-node Millrace cluster. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ function eventuallyIs(expected: readonly string[]): Promise<true> {
   }, expected.join(' | '));
 }
 
-test("Apache's reassignment tool moves replicas, lists the move, and throttles it", async (t) => {
+test("Apache's reassignment tool executes and verifies a throttled reassignment", async (t) => {
   if (!requireApacheKafka(t)) return;
   await eventuallyIs(['0 led by 1 of 1,2 in sync 1,2', '1 led by 2 of 2,3 in sync 2,3']);
   const file = plan('move', [

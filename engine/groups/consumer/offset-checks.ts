@@ -4,9 +4,9 @@ import type { OffsetFetchRequestGroup } from '../../protocol/generated/offset-fe
 import type { ConsumerMember } from './member.ts';
 import type { ServedGroup } from './served-group.ts';
 
-/** The first version of OffsetCommit in which members of the consumer protocol get errors about old epochs. */
+/** The first OffsetCommit version that supports member epochs and STALE_MEMBER_EPOCH. */
 export const memberEpochSince = 9;
-/** For commits in transactions, this is the first version with topic ids. */
+/** Transactional commits get STALE_MEMBER_EPOCH only from the first version with topic IDs. */
 export const memberEpochSinceInTransactions = 10;
 
 interface Commit {

@@ -25,8 +25,9 @@ interface PatternChange {
 }
 
 /**
- * Records a member's new data, and begins a new epoch if its topics, or those of the cluster, have changed.
- * `before`: the member as it was; `patternFault`: the error in the request's regular expression.
+ * Stores the updated member, and bumps the group epoch if its subscription, the preferred assignor or the topic
+ * metadata has changed. `before` is the member's previous state. `patternFault` is the syntax error in the request's
+ * regular expression, if there is one.
  */
 export function changeSubscription(
   context: GroupContext,

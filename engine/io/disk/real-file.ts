@@ -28,7 +28,9 @@ export class RealFile implements DiskFile {
   readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
-  /** Null until the file's recent bytes are first read, so a follower's writes are not copied. */
+  /**
+   * A cached copy of the last write. It is null until the file's tail is first read, which spares followers the copy.
+   */
   lastWrite: LastWrite | null = null;
   /** The bytes from this position on were written at `freshSinceMs` or later. */
   private freshFromBytes = 0;

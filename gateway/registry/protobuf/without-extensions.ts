@@ -14,7 +14,7 @@ export function withoutExtensions(file: ProtoFile): ProtoFile {
   };
 }
 
-/** Confluent's clients read their own options. */
+/** Drops custom options, except for Confluent's, which its clients need. */
 function plain(options: readonly Option[]): Option[] {
   return options.filter(({ name: [part] }) => !part!.isExtension || part!.name.startsWith('confluent.'));
 }

@@ -1,4 +1,4 @@
-/** Work on one item. It may still run when the next item begins. */
+/** An item in progress. The next item may start before this one completes. */
 export interface PendingResponse<Response> {
   readonly response: Promise<Response>;
   readonly size: number;

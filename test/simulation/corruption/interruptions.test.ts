@@ -57,7 +57,7 @@ test('a bad sector that a consumer hits is repaired without a scrub', async () =
   assert.deepEqual(await world.consume(1), world.committed);
 });
 
-/** Starts a repair that overwrites a batch, and then rewrites its segment because of an index. */
+/** Corrupts a batch and an index, and starts the repair, which overwrites the batch and then rewrites the segment. */
 async function repairing() {
   const world = await filled(1);
   const { cluster } = world;

@@ -7,7 +7,7 @@ import type { Declared, DeclaredUser } from '../declared.ts';
 import { byName, type Planning, type Sources, type Step } from '../steps.ts';
 import { protectedFlag, protectionOfUsers, type UserProtection } from './protected-users.ts';
 
-/** The iterations of each mechanism that a user has. */
+/** A user's SCRAM iteration count, by mechanism. */
 type Credentials = ReadonlyMap<ScramMechanism, number>;
 
 async function presentUsers(client: Client): Promise<Map<string, Credentials>> {

@@ -11,7 +11,7 @@ for (const [epoch, verdict] of [
   [3 + restoreEpochStep, 'ok'],
   [4, 'duplicate'],
 ] as const) {
-  test(`after leader epoch 3, a producer's first batch is ${verdict} in epoch ${epoch}: as replicated, and after a crash`, async () => {
+  test(`a producer's first batch from leader epoch 3 gets the verdict "${verdict}" if resent in epoch ${epoch}, also after a crash`, async () => {
     const disk = new SimulatedDisk();
     const log = await openTestLog(disk, logFixture());
     await appendTo(log, { ...producer, partitionLeaderEpoch: 3 });

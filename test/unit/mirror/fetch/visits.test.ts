@@ -1,4 +1,4 @@
-/** Counts the work of a mirror's fetchers: the entries of maps and sets that they visit, and the partitions that they name. */
+/** Measures the work of a mirror's fetchers by counting map and set iterations, and the partitions in each request. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -17,7 +17,7 @@ import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { MemoryMirrorStore } from '../../../support/worlds/memory-mirror-store.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-/** The fakes respond without I/O, so all that follows from `begin` is done within a turn. */
+/** Counts the iterations that `begin` causes. The fakes do no I/O, so all the work completes in one event loop turn. */
 async function visitsOf(begin: () => void): Promise<number> {
   let visits = 0;
   const prototypes: Iterator<unknown>[] = [new Map().keys(), new Set().keys()].map(Object.getPrototypeOf);
@@ -112,7 +112,7 @@ async function workWith(count: number) {
   return { adding: adding / count, busy, idle: await fetchOf([]) };
 }
 
-test('a fetch costs the same with 10 and 10,000 partitions, and so does adding each of them', async (t) => {
+test('the cost of a fetch, and of adding a partition, does not grow from 10 to 10,000 partitions', async (t) => {
   const [few, some, many] = [await workWith(10), await workWith(1000), await workWith(10_000)];
   t.diagnostic(JSON.stringify({ few, many }));
   assert.deepEqual([few.busy.named, few.idle.named], [1, 0]);

@@ -15,7 +15,7 @@ interface Pair {
   text(socket: Socket): string;
 }
 
-/** A connection of node 1, which is this process, to node 2. */
+/** Connects node 1 (this process) to node 2. */
 async function connected(t: TestContext): Promise<Pair> {
   const [port, target] = await freePorts(2);
   const network = new Network(() => new Map([[process.pid, 1]]));
@@ -51,7 +51,7 @@ test('bytes pass in both directions, and the connecting node is identified', asy
   await until(() => server.readableEnded || server.destroyed, 'the end arrives');
 });
 
-test('a link that is blocked one way holds bytes and the end of the connection back, until it is healed', async (t) => {
+test('a link that is blocked in one direction delivers neither data nor EOF until it is healed', async (t) => {
   const { network, client, server, text } = await connected(t);
   network.block(1, 2);
   client.write('there');

@@ -62,7 +62,9 @@ function continued(t: TestContext, fd: number, offer: number) {
   return { server, events };
 }
 
-test('a held TLS connection outlives its old thread, with the bytes that were decrypted there', { skip }, async (t) => {
+test('a TLS connection and its decrypted bytes survive the exit of its thread once another thread holds it', {
+  skip,
+}, async (t) => {
   const { worker, client, offer } = await offered(t);
   const fd = takeDescriptor(offer)!;
   assert.equal(tlsOffers.hold(offer), true);

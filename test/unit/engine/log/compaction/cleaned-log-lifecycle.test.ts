@@ -28,7 +28,9 @@ interface Written {
   isVoid: boolean;
 }
 
-/** The first producers are transactional, the next are only idempotent, and the last has no producer id. */
+/**
+ * Exclusive upper bounds: producers 0 to 2 are transactional, 3 is only idempotent, and 4 and 5 have no producer ID.
+ */
 const producers = { transactional: 3, idempotent: 4, all: 6 } as const;
 
 /** A compacted log that is cleaned concurrently with all other operations. */

@@ -1,4 +1,4 @@
-/* What several of the C files need to speak with Node. It comes after their own includes and NAPI_VERSION. */
+/* Node-API helpers that the addons share. Include this file after defining NAPI_VERSION and after other headers. */
 #pragma once
 #include <node_api.h>
 #include <pthread.h>
@@ -16,7 +16,7 @@ static inline napi_value refuse(napi_env env, const char *message) {
   return NULL;
 }
 
-/* A copy in UTF-8, which the caller frees. NULL if the value is no string, or there is no memory. */
+/* Returns a UTF-8 copy that the caller must free, or NULL if the value is not a string or allocation fails. */
 static inline char *take_text(napi_env env, napi_value text) {
   size_t length;
   if (napi_get_value_string_utf8(env, text, NULL, 0, &length) != napi_ok) return NULL;
@@ -25,7 +25,7 @@ static inline char *take_text(napi_env env, napi_value text) {
   return taken;
 }
 
-/* Gives the work to libuv's pool, and returns the promise of `deferred`. NULL: the work is deleted, and an error thrown. */
+/* Queues the work in libuv's pool and returns its promise. On failure, deletes the work, throws and returns NULL. */
 static inline napi_value queue_work(napi_env env, napi_async_work work, napi_deferred *deferred) {
   napi_value promise;
   if (napi_create_promise(env, deferred, &promise) == napi_ok && napi_queue_async_work(env, work) == napi_ok) return promise;
@@ -34,7 +34,7 @@ static inline napi_value queue_work(napi_env env, napi_async_work work, napi_def
   return NULL;
 }
 
-/* As pthread_create, for a thread that gets no signals: Node's threads handle them. */
+/* Like pthread_create, but blocks all signals in the new thread, because Node's threads handle them. */
 static inline int start_thread(pthread_t *thread, void *(*run)(void *), void *argument) {
   sigset_t all, before;
   sigfillset(&all);
@@ -44,7 +44,7 @@ static inline int start_thread(pthread_t *thread, void *(*run)(void *), void *ar
   return failure;
 }
 
-/* `data` is what napi_get_cb_info tells the function. */
+/* The function receives `data` through napi_get_cb_info. */
 static inline bool export_function(napi_env env, napi_value exports, const char *name, napi_callback call, void *data) {
   napi_value function;
   return napi_create_function(env, name, NAPI_AUTO_LENGTH, call, data, &function) == napi_ok &&

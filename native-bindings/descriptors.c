@@ -1,14 +1,10 @@
 /*
- * Operations on open descriptors that Node lacks.
+ * File descriptor operations that Node lacks:
  *
- * One makes a second descriptor for a connection. After one thread accepted the connection, it can close its own
- * descriptor while another thread continues (engine/io/net/hand-over.ts). If the first thread ends before that, the
- * connection is closed.
- *
- * Another tells whether a part of a file is in the page cache, so that reading it does not wait for a disk
- * (engine/io/disk/real-file.ts).
- *
- * Two tell whether the machine at the other end of a connection still responds (engine/io/net/host-line.ts).
+ * - Passing a connection to another thread through a duplicate descriptor, so that the accepting thread can close its
+ *   own (engine/io/net/hand-over.ts). If that thread exits before the duplicate is taken, the connection is closed.
+ * - Checking whether a file range is in the page cache, and can be read without blocking (engine/io/disk/real-file.ts).
+ * - Checking whether a connection's remote host still responds (engine/io/net/host-line.ts).
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -25,7 +21,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Linux 6.5. The number is the same on every architecture; older headers do not have it. */
+/* cachestat was added in Linux 6.5, so older headers lack it. Its number is the same on every architecture. */
 #ifndef SYS_cachestat
 #define SYS_cachestat 451
 #endif
@@ -33,8 +29,8 @@ struct cached_range { uint64_t position, length; };
 struct cached_pages { uint64_t cached, dirty, writeback, evicted, recently_evicted; };
 
 /*
- * Connections that threads of this process offer to each other. Unlike a descriptor's number, an offer's number is
- * never used again. So a thread that comes too late finds nothing, and not some other file with the same descriptor.
+ * A connection that one thread offers to another. Unlike descriptors, offer numbers are never reused, so a stale number
+ * cannot refer to an unrelated file.
  */
 typedef struct Offer {
   struct Offer *next;
@@ -46,7 +42,7 @@ static pthread_mutex_t offers_lock = PTHREAD_MUTEX_INITIALIZER;
 static Offer *offers;
 static int64_t offers_made;
 
-/* The thread ends, for whatever reason. Offers that no thread took are closed, so that the peers notice. */
+/* Runs whenever a thread exits. Closes its unclaimed offers, so that the peers see a disconnect. */
 static void close_offers(void *env) {
   pthread_mutex_lock(&offers_lock);
   for (Offer **at = &offers; *at != NULL;) {
@@ -64,7 +60,7 @@ static void close_offers(void *env) {
 
 #define MOST_ARGUMENTS 4
 
-/* Reads the integers that JavaScript passed. False: there are not `wanted` integers, and `usage` was thrown. */
+/* Reads `wanted` integer arguments. If one is missing or invalid, throws `usage` and returns false. */
 static int read_numbers(napi_env env, napi_callback_info info, size_t wanted, int64_t *numbers, const char *usage) {
   napi_value given[MOST_ARGUMENTS];
   size_t count = MOST_ARGUMENTS;
@@ -74,7 +70,7 @@ static int read_numbers(napi_env env, napi_callback_info info, size_t wanted, in
   return are_well;
 }
 
-/* offer(fd): makes a second descriptor and returns the number of its offer, or -1 */
+/* offer(fd): duplicates the descriptor and returns the offer number, or -1 on failure. */
 static napi_value call_offer(napi_env env, napi_callback_info info) {
   napi_value value;
   int64_t fd, number = -1;
@@ -92,7 +88,7 @@ static napi_value call_offer(napi_env env, napi_callback_info info) {
   return napi_create_int64(env, number, &value) == napi_ok ? value : NULL;
 }
 
-/* take(number): returns the descriptor, which the caller must close; -1: the offer is gone */
+/* take(number): returns the descriptor, which the caller must close, or -1 if the offer no longer exists. */
 static napi_value call_take(napi_env env, napi_callback_info info) {
   napi_value value;
   int64_t number;
@@ -126,14 +122,14 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* Asks cachestat, which is cheap, but also counts pages that are still being read. */
+/* Uses cachestat, which is cheap but also counts pages that are still being read from disk. */
 static int has_pages(int fd, uint64_t first, uint64_t end, uint64_t page_bytes) {
   struct cached_range range = {first * page_bytes, (end - first) * page_bytes};
   struct cached_pages pages = {0};
   return syscall(SYS_cachestat, fd, &range, &pages, 0) == 0 && pages.cached >= end - first;
 }
 
-/* Asks mincore, which counts only pages that can be read at once. It also works on older kernels and on overlayfs. */
+/* Uses mincore, which counts only pages that are ready to read, and also works on older kernels and overlayfs. */
 static int are_resident(int fd, uint64_t first, uint64_t end, uint64_t page_bytes) {
   unsigned char pages[1024];
   for (; first < end; first += sizeof pages) {
@@ -159,7 +155,7 @@ static int is_cached(int fd, uint64_t position, uint64_t length, uint64_t ahead)
   return is_cached(fd, position + length, rest < ahead ? rest : ahead, 0);
 }
 
-/* isCached(fd, positionBytes, lengthBytes, aheadBytes): false also if the kernel does not tell */
+/* isCached(fd, positionBytes, lengthBytes, aheadBytes): also returns false if the kernel cannot be queried. */
 static napi_value call_is_cached(napi_env env, napi_callback_info info) {
   static const char usage[] = "isCached takes a descriptor, a position and two lengths";
   napi_value value;
@@ -177,12 +173,13 @@ static int set_option(int fd, int level, int name, int value) {
   return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
-/* The maximum that Linux allows. The connection ends after so many probes in a row without a response. */
+/* The number of consecutive unanswered probes that closes a connection. This is the maximum that Linux allows. */
 #define MOST_PROBES 127
 
 /*
- * keepProbing(fd): the kernel sends a keep-alive probe after each second without an acknowledgement. Setting the idle
- * time restarts its timer, so a probe leaves at once if that second is over. False: the kernel refuses.
+ * keepProbing(fd): makes the kernel send a keep-alive probe after each second without an ACK. Setting the idle time
+ * rearms the timer, so a connection that has already been idle for a second is probed immediately. Returns false if an
+ * option cannot be set.
  */
 static napi_value call_keep_probing(napi_env env, napi_callback_info info) {
   napi_value value;
@@ -194,7 +191,7 @@ static napi_value call_keep_probing(napi_env env, napi_callback_info info) {
   return napi_get_boolean(env, is_set, &value) == napi_ok ? value : NULL;
 }
 
-/* msSinceAcknowledgement(fd): -1 if the kernel does not tell */
+/* msSinceAcknowledgement(fd): returns the time since the last ACK, or -1 if TCP_INFO is unavailable. */
 static napi_value call_ms_since_acknowledgement(napi_env env, napi_callback_info info) {
   napi_value value;
   int64_t fd;

@@ -1,7 +1,6 @@
 /*
- * Operations on names that are durable when they are done, each as one task of libuv's pool. Through node:fs every
- * system call is a task of its own. Creating a partition's directory takes a dozen, and each task costs more than its
- * call.
+ * Durable file and directory operations, each run as a single task in libuv's pool. With node:fs, every system call is
+ * a separate task, whose overhead exceeds the cost of the call, and creating a partition's directory takes a dozen.
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -28,7 +27,7 @@ struct task {
   char *bytes;
   size_t length;
   bool syncs_directory;
-  /* 0, the number of an error, or the negative number of the error of an fsync. */
+  /* 0 on success, otherwise an errno, which is negated if it came from fsync. */
   int outcome;
 };
 
@@ -72,7 +71,7 @@ static int make_directory(char *path) {
   }
   struct stat found;
   if (failed == EEXIST && stat(path, &found) == 0 && S_ISDIR(found.st_mode)) failed = 0;
-  /* An existing directory may have been created by a process that was killed before it made the name durable. */
+  /* Sync the parent even if the directory exists, because its creator may have been killed before doing so. */
   return failed != 0 ? failed : in_parent(path, sync_named);
 }
 
@@ -103,9 +102,9 @@ static int run_replace_file(struct task *task) {
   return outcome != 0 || !task->syncs_directory ? outcome : in_parent(task->path, sync_named);
 }
 
-/* What stands before the name and the bytes of each file for writeFiles, in the order of this machine. */
+/* The header before each file's name and contents in the input of writeFiles, in native byte order. */
 struct file_head {
-  /* -1: the file is replaced. */
+  /* The write position, or -1 to replace the file. */
   double position;
   uint32_t name_length;
   uint32_t length;
@@ -223,7 +222,7 @@ struct function {
   int takes_bytes;
 };
 
-/* name(path, [bytes, syncsDirectory]): returns a promise of the outcome */
+/* The entry point of all exports. Takes (path, [bytes, syncsDirectory]) and returns a promise of `outcome`. */
 static napi_value call(napi_env env, napi_callback_info info) {
   napi_value given[3], name;
   size_t count = 3;
@@ -234,7 +233,7 @@ static napi_value call(napi_env env, napi_callback_info info) {
     task->run = function->run;
     task->path = take_text(env, given[0]);
     if (function->takes_bytes) task->bytes = take_bytes(env, given[1], &task->length);
-    /* Without this argument the directory is synced. */
+    /* The directory is synced by default. */
     if (napi_get_value_bool(env, given[2], &task->syncs_directory) != napi_ok) task->syncs_directory = true;
   }
   if (task->path == NULL || (function->takes_bytes && task->bytes == NULL) ||

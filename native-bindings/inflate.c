@@ -1,9 +1,8 @@
 /*
- * Inflates the records of one batch into existing memory, which a shard does for every compressed batch that is
- * produced. compression.ts has a version of each codec in TypeScript, and a test compares both. LZ4 and snappy are
- * implemented here; DEFLATE and zstd come from the libraries that Node itself is linked with. The bytes come from
- * untrusted clients: nothing outside of `bytes` is read, and nothing outside of `into` is written, whatever sizes they
- * claim.
+ * Decompresses a batch's records into an existing buffer, which a shard does for every compressed batch that is
+ * produced. compression.ts has a TypeScript version of each codec, and a test compares the two. LZ4 and snappy are
+ * implemented here; DEFLATE and zstd use the libraries that are linked into Node. The input is untrusted: whatever
+ * sizes it claims, reads stay within `bytes` and writes within `into`.
  */
 #define NAPI_VERSION 8
 #include <node_api.h>
@@ -16,7 +15,7 @@
 #error "words are read as they lie: the plain twins serve"
 #endif
 
-/* Results that are not lengths. */
+/* Error codes, returned instead of a length. */
 #define CORRUPT -1
 /* The result does not fit; the data may or may not be valid. */
 #define TOO_LARGE -2
@@ -37,19 +36,19 @@ static inline uint32_t word_at(const uint8_t *bytes) {
 
 #define STEP 16
 
-/* Most copies take a step or two, for which a loop that is prepared for many is slower by a quarter. */
+/* Most copies take only one or two steps, so unrolling or vectorizing this loop makes it 25% slower. */
 static inline void copy_steps(uint8_t *to, const uint8_t *from, size_t length) {
 #pragma clang loop unroll(disable) vectorize(disable)
   for (size_t at = 0; at < length; at += STEP) memcpy(to + at, from + at, STEP);
 }
 
-/* May write up to STEP bytes more than `length`, but not beyond `end`; that space is not in use yet. */
+/* May overrun `length` by up to STEP bytes of unused output space, but never writes past `end`. */
 static inline void copy_literal(uint8_t *to, const uint8_t *end, Bytes from, size_t length) {
   if ((size_t)(end - to) >= length + STEP && left(from) >= length + STEP) copy_steps(to, from.at, length);
   else memcpy(to, from.at, length);
 }
 
-/* Copies the bytes that lie `offset` back, repeatedly if they are fewer than `length`. */
+/* Copies a match from `offset` bytes back. The pattern repeats if `offset` is less than `length`. */
 static inline void copy_match(uint8_t *to, const uint8_t *end, size_t offset, size_t length) {
   const uint8_t *from = to - offset;
   if ((size_t)(end - to) < length + STEP) {
@@ -57,7 +56,7 @@ static inline void copy_match(uint8_t *to, const uint8_t *end, size_t offset, si
     return;
   }
   if (offset < STEP) {
-    /* The pattern is repeated until it has the length of a step; after that, the source lies at least a step back. */
+    /* Repeat the pattern byte by byte until it fills a step, so that the remaining steps do not overlap. */
     size_t distance = offset;
     while (distance < STEP) distance += offset;
     size_t first = length < distance ? length : distance;
@@ -69,9 +68,9 @@ static inline void copy_match(uint8_t *to, const uint8_t *end, size_t offset, si
   copy_steps(to, from, length);
 }
 
-/* -- LZ4: lz4-block.ts and lz4-frame.ts say what is checked -------------------------------------------------------- */
+/* -- LZ4: lz4-block.ts and lz4-frame.ts explain the checks --------------------------------------------------------- */
 
-/* A length of 15 continues in the next bytes; false: they do not end. */
+/* Adds the extension bytes that follow a length of 15. Returns false if the input is truncated. */
 static inline bool read_more(Bytes *from, size_t *length) {
   uint8_t more;
   do {
@@ -87,8 +86,9 @@ static inline bool read_more(Bytes *from, size_t *length) {
 #define SHORT_MATCH 18
 
 /*
- * Most sequences are short, and far from the ends. They are copied at their greatest length, because a processor cannot
- * foresee a branch on their real one. False for any other sequence, valid or not; then nothing has changed.
+ * The fast path for short sequences far from the end of both buffers, which are the most common. It always copies the
+ * maximum length, because a branch on the actual length is unpredictable. For all other sequences, valid or not, it
+ * changes nothing and returns false.
  */
 static inline bool copy_short_sequence(Bytes *from, uint8_t **to, const uint8_t *start, const uint8_t *limit) {
   if (left(*from) < 1 + SHORT_LITERAL + 2 || limit - *to < SHORT_LITERAL + SHORT_MATCH) return false;
@@ -106,7 +106,7 @@ static inline bool copy_short_sequence(Bytes *from, uint8_t **to, const uint8_t 
   return true;
 }
 
-/* Returns the bytes written to `to`, at most up to `limit`; copies may write beyond that, up to `end`. */
+/* Returns the decompressed size, or CORRUPT. The output must end by `limit`, but copies may overrun up to `end`. */
 static int64_t lz4_block(Bytes from, uint8_t *to, const uint8_t *limit, const uint8_t *end) {
   const uint8_t *start = to;
   while (from.at < from.end) {
@@ -180,7 +180,7 @@ static bool lz4_header(Bytes bytes, Lz4Frame *frame) {
   return true;
 }
 
-/* Takes the next block from `rest`. 1: there is one; 0: the end mark; CORRUPT. */
+/* Consumes the next block of `rest`. Returns 1 for a block, 0 for the end mark, or CORRUPT. */
 static int lz4_next(const Lz4Frame *frame, Bytes *rest, Bytes *block, bool *is_compressed) {
   if (left(*rest) < 4) return CORRUPT;
   uint32_t word = word_at(rest->at);
@@ -228,10 +228,11 @@ static int64_t lz4(Bytes bytes, uint8_t *into, size_t capacity) {
   return (int64_t)to;
 }
 
-/* -- Snappy: snappy-plain.ts and xerial.ts say what is checked ----------------------------------------------------- */
+/* -- Snappy: snappy-plain.ts and xerial.ts explain the checks ------------------------------------------------------ */
 
 /*
- * The inflated size that a block claims, whose varint is removed. False: there is none, or no block could hold so much.
+ * Consumes the varint with the block's uncompressed size. Returns false if it is malformed, or larger than the block
+ * could expand to.
  */
 static bool snappy_size(Bytes *block, size_t *size) {
   *size = 0;
@@ -254,7 +255,7 @@ static inline size_t little_endian(const uint8_t *bytes, int count) {
   return value;
 }
 
-/* False: the block does not match its size. `from` begins after the size. */
+/* `from` starts after the size prefix. Returns false if the block is corrupt or does not expand to `size` bytes. */
 static bool snappy_block(Bytes from, uint8_t *into, size_t size, const uint8_t *end) {
   uint8_t *to = into;
   const uint8_t *limit = into + size;
@@ -319,9 +320,9 @@ static int64_t snappy(Bytes bytes, uint8_t *into, size_t capacity) {
   return (int64_t)to;
 }
 
-/* -- What Node is linked with: its symbols are null where it is not ------------------------------------------------ */
+/* -- Libraries linked into Node: the weak symbols are null if a library is missing --------------------------------- */
 
-/* zlib.h, as it is since 1.2 */
+/* z_stream from zlib.h, unchanged since zlib 1.2. */
 typedef struct {
   const uint8_t *next_in;
   unsigned avail_in;
@@ -377,7 +378,7 @@ static int64_t gzip(Decoders *decoders, Bytes bytes, uint8_t *into, size_t capac
   stream->avail_in = (unsigned)left(bytes);
   stream->next_out = into;
   stream->avail_out = (unsigned)capacity;
-  /* Several members may follow each other. A zero byte after one begins the padding. */
+  /* A gzip stream may have several members. A zero byte after a member starts the padding. */
   do {
     if (inflateReset(stream) != Z_OK) return CORRUPT;
     int result = inflate(stream, Z_FINISH);
@@ -388,7 +389,7 @@ static int64_t gzip(Decoders *decoders, Bytes bytes, uint8_t *into, size_t capac
 
 #define ZSTD_MAGIC 0xfd2fb528u
 #define ZSTD_TOO_SMALL 70
-/* Decoders that read a stream refuse larger windows, so consumers could not read such a batch. */
+/* Streaming decoders reject larger windows, so consumers could not read such a batch. */
 #define ZSTD_WINDOW_LOG 27
 
 static bool zstd_window_is_sane(Bytes frame) {
@@ -413,7 +414,7 @@ static int64_t zstd(Decoders *decoders, Bytes bytes, uint8_t *into, size_t capac
   return (int64_t)to;
 }
 
-/* -- What JavaScript calls ----------------------------------------------------------------------------------------- */
+/* -- JavaScript exports -------------------------------------------------------------------------------------------- */
 
 enum { GZIP = 1, SNAPPY, LZ4, ZSTD };
 
@@ -431,7 +432,7 @@ static int64_t inflate_by(Decoders *decoders, uint32_t codec, Bytes bytes, uint8
   }
 }
 
-/* inflate(codec, bytes, into): the bytes written, CORRUPT or TOO_LARGE. */
+/* inflate(codec, bytes, into): returns the number of bytes written, CORRUPT or TOO_LARGE. */
 static napi_value call_inflate(napi_env env, napi_callback_info info) {
   napi_value given[3], result;
   size_t count = 3, length, capacity;

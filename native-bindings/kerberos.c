@@ -1,9 +1,9 @@
 /*
- * Kerberos through MIT's GSS-API library, which is loaded at run time, so that Millrace also runs where it is missing.
+ * Kerberos through MIT's GSS-API library. The library is loaded at run time, so that Millrace also runs without it.
  *
- * A call may wait for files, or for a KDC that is down, so each runs on a thread of its own: in libuv's pool it would
- * delay the disks. Calls keep no state. A security context travels as the bytes of gss_export_sec_context, so a
- * connection that is abandoned during authentication leaves nothing to release.
+ * A call may block on files or on an unreachable KDC, so each runs on its own thread; in libuv's pool it would delay
+ * disk I/O. Calls are stateless. The security context is passed in and out as serialized by gss_export_sec_context, so
+ * a connection that is abandoned during authentication leaks nothing.
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -77,14 +77,17 @@ static const char *const output_names[] = {"message", "context", "client", "real
 typedef struct Task Task;
 struct Task {
   bool (*operation)(Task *);
-  /* Each ends with a zero byte. The value of an absent one is NULL. */
+  /* Inputs are NUL-terminated. An absent input has a NULL value. */
   Buffer in[INPUTS];
   Buffer out[OUTPUTS];
   Status major, minor;
-  /* Handles of the library, which `execute` releases. */
+  /* GSS-API handles, which `execute` releases. */
   void *name, *peer, *credential, *context;
   napi_threadsafe_function done;
-  /* The task's thread and `done` both hold it. JavaScript's thread may end while the library still waits. */
+  /*
+   * The reference count. The task's thread and `done` each hold a reference, because the JavaScript thread may exit
+   * while the library call is still blocked.
+   */
   int holders;
 };
 
@@ -97,7 +100,7 @@ static bool succeeds(Task *task, Status major) {
   return major == 0;
 }
 
-/* For the results of krb5_ functions. */
+/* Like `succeeds`, for the return codes of krb5_ functions. */
 static bool succeeds_in_krb5(Task *task, int32_t code) {
   task->minor = (Status)code;
   return succeeds(task, code == 0 ? 0 : FAILURE);
@@ -114,7 +117,7 @@ static bool acquire(Task *task, int usage, const char *cache) {
   const char *keytab = task->in[KEYTAB].value;
   if (keytab != NULL) entries[store.count++] = (StoreEntry){usage == USAGE_ACCEPT ? "keytab" : "client_keytab", keytab};
   if (cache != NULL) entries[store.count++] = (StoreEntry){"ccache", cache};
-  /* Asking for the lifetime makes the library get its ticket now. */
+  /* Requesting the lifetime forces the library to acquire the ticket now. */
   uint32_t seconds;
   if (!import_principal(task)) return false;
   if (task->in[PASSWORD].value != NULL) {
@@ -143,7 +146,7 @@ static bool default_realm(Task *task) {
   return true;
 }
 
-/* The output is the name of the keytab that KRB5_KTNAME or default_keytab_name gives. */
+/* Outputs the name of the default keytab, from KRB5_KTNAME or default_keytab_name. */
 static bool default_keytab(Task *task) {
   void *library;
   char name[4096];
@@ -164,7 +167,10 @@ static bool accept_ticket(Task *task) {
          export_context(task) && default_realm(task);
 }
 
-/* The library canonicalizes the host of a host-based name. With KRB5_NT_UNKNOWN it only finds the host's realm. */
+/*
+ * Imports the service's name. The library canonicalizes the host in a host-based name; with KRB5_NT_UNKNOWN, it keeps
+ * the host as given and only looks up its realm.
+ */
 static bool import_service(Task *task) {
   const char *host = task->in[HOST].value, *service = task->in[SERVICE].value;
   if (host == NULL)
@@ -190,7 +196,7 @@ static bool initiate(Task *task) {
          export_context(task);
 }
 
-/* Replaces the cache's tickets with a new ticket-granting ticket. If the KDC grants none, the old ones stay. */
+/* Replaces the cache's tickets with a new ticket-granting ticket. If the login fails, the old tickets are kept. */
 static bool login(Task *task) {
   char scratch_name[64];
   void *library, *scratch = NULL, *cache = NULL;
@@ -224,12 +230,12 @@ static const struct {
 } operations[] = {{"findKey", find_key}, {"accept", accept_ticket}, {"initiate", initiate},   {"login", login},
                   {"wrap", wrap},        {"unwrap", unwrap},        {"realm", default_realm}, {"keytab", default_keytab}};
 
-/* The library keeps the details of a failure for each thread, so they are read here. */
+/* The library's error details are thread-local, so they must be read on the thread that made the call. */
 static void describe_failure(Task *task) {
   Status ignored;
   uint32_t more = 0;
   Buffer *text = &task->out[OUT_FAILURE];
-  /* The library replaces a minor code of 0, which says nothing, with a number from 100000 on. */
+  /* The library maps a minor code of 0 (no details) to a number starting at 100000. */
   bool has_detail = task->minor != 0 && task->minor / 100000 != 1;
   if (has_detail && gss_display_status(&ignored, task->minor, MECHANISM_CODE, &krb5_mechanism, &more, text) == 0) return;
   gss_display_status(&ignored, task->major, GSS_CODE, NULL, &more, text);
@@ -274,7 +280,7 @@ static bool take_input(napi_env env, napi_value inputs, const char *name, Buffer
   return true;
 }
 
-/* Reads (operation, inputs, callback). NULL: an error is thrown. */
+/* Parses the arguments (operation, inputs, callback). Throws and returns NULL if they are invalid. */
 static Task *take_task(napi_env env, napi_callback_info info, napi_value *callback) {
   napi_value given[3];
   size_t count = 3;
@@ -309,7 +315,7 @@ static napi_value outputs_of(napi_env env, const Task *task) {
   return is_set ? outputs : NULL;
 }
 
-/* Without `env`, JavaScript's thread has ended, and the task may be freed already. */
+/* If `env` is NULL, the JavaScript thread has exited, and the task may already have been freed. */
 static void call_back(napi_env env, napi_value callback, void *task, void *unused) {
   (void)unused;
   napi_value outputs = env == NULL ? NULL : outputs_of(env, task);
@@ -337,7 +343,7 @@ static void *run_task(void *data) {
   return NULL;
 }
 
-/* call(operation, inputs, callback): the callback gets the outputs */
+/* call(operation, inputs, callback): runs the operation on a new thread and passes its outputs to the callback. */
 static napi_value call(napi_env env, napi_callback_info info) {
   napi_value callback, name;
   pthread_t thread;
@@ -372,7 +378,10 @@ static napi_value call_now(napi_env env, napi_callback_info info) {
   return outputs;
 }
 
-/* The library's destructors abort a call that is still computing. One that takes longer is waiting for the KDC. */
+/*
+ * Waits briefly at exit, because the library's destructors make a running call abort. A call that outlasts the wait is
+ * blocked on the KDC.
+ */
 static void wait_for_calls(void) {
   for (int waited_ms = 0; running_count > 0 && waited_ms < 200; waited_ms++) usleep(1000);
 }
@@ -384,7 +393,7 @@ static void load_library(void) {
 #define FIND(result, name, ...) is_loaded = is_loaded && (*(void **)&name = dlsym(library, #name)) != NULL;
   LIBRARY_FUNCTIONS(FIND)
   if (!is_loaded) snprintf(load_failure, sizeof load_failure, "%s", dlerror());
-  /* Node unloads an addon with the last worker that uses it, while a task's thread may still run this code. */
+  /* Pin this addon: Node unloads it when the last worker using it exits, even if a task's thread is still running. */
   if (dladdr(load_failure, &self) != 0) dlopen(self.dli_fname, RTLD_NOW | RTLD_NODELETE);
   atexit(wait_for_calls);
 }

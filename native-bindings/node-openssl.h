@@ -1,4 +1,4 @@
-/* The functions that tls.c uses of the OpenSSL in Node, which exports them. They have not changed since OpenSSL 3.0. */
+/* The OpenSSL functions that tls.c uses. Node exports them, and they have not changed since OpenSSL 3.0. */
 #pragma once
 #include <stddef.h>
 

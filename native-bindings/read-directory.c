@@ -1,7 +1,6 @@
 /*
- * Reads a directory and its small files as one task of libuv's pool. Opening a partition's log needs the contents of
- * half a dozen files of a few bytes each. Through node:fs that takes some thirty tasks, and each costs more than its
- * system call.
+ * Reads a directory and its small files as a single task in libuv's pool. Opening a partition's log reads half a dozen
+ * tiny files. With node:fs that takes about thirty tasks, each with more overhead than its system call.
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -18,14 +17,14 @@
 
 #include "addon.h"
 
-/* What stands before the name and the bytes of each entry, in the order of this machine. */
+/* The header before each entry's name and contents, in native byte order. */
 struct entry_head {
   double size;
   uint32_t name_length;
-  /* Of the bytes that follow the name; UINT32_MAX: the file was not read. */
+  /* The length of the contents after the name, or UINT32_MAX if the file was not read. */
   uint32_t read_length;
   uint32_t is_directory;
-  /* From this head to the next. */
+  /* The distance from this header to the next, in bytes. */
   uint32_t room;
 };
 
@@ -33,7 +32,7 @@ struct task {
   napi_async_work work;
   napi_deferred deferred;
   char *path;
-  /* Longer files are not read, nor are any once so many bytes are collected. */
+  /* A file's contents are skipped if it is larger than `longest`, or if the output already exceeds `most` bytes. */
   uint32_t longest;
   uint32_t most;
   char *packed;
@@ -52,7 +51,7 @@ static bool reserve(struct task *task, size_t more) {
   return true;
 }
 
-/* Reads a file to its end, which may have moved since its size was asked for; -1 for an error. */
+/* Reads `size` bytes, or fewer if the file has shrunk. Returns the number of bytes read, or -1 on error. */
 static ssize_t read_all(int fd, char *into, size_t size) {
   size_t done = 0;
   while (done < size) {
@@ -70,7 +69,7 @@ static int add_entry(struct task *task, int directory, const char *name) {
   if (fstatat(directory, name, &found, 0) < 0) return errno == ENOENT ? 0 : errno;
   size_t name_length = strlen(name);
   bool is_read = S_ISREG(found.st_mode) && found.st_size <= (off_t)task->longest && task->length <= task->most;
-  /* A multiple of 8, so that the next head is where a double may be. */
+  /* Round up to a multiple of 8, to align the double in the next header. */
   size_t room = (sizeof(struct entry_head) + name_length + (is_read ? (size_t)found.st_size : 0) + 7) & ~(size_t)7;
   if (!reserve(task, room)) return ENOMEM;
   char *at = task->packed + task->length;
@@ -88,7 +87,7 @@ static int add_entry(struct task *task, int directory, const char *name) {
     int failure = length < 0 ? errno : 0;
     close(fd);
     if (failure != 0) return failure;
-    /* The file was truncated meanwhile: it is left to the caller. */
+    /* A file that was truncated since fstatat is reported as not read. */
     if (length == found.st_size) head.read_length = (uint32_t)length;
   }
   memcpy(at, &head, sizeof head);
@@ -133,7 +132,7 @@ static void complete(napi_env env, napi_status status, void *data) {
   release(task);
 }
 
-/* readDirectory(path, longestBytes, mostBytes): returns a promise of an ArrayBuffer, or of the number of an error */
+/* readDirectory(path, longestBytes, mostBytes): resolves to an ArrayBuffer, or to an errno. */
 static napi_value read_directory(napi_env env, napi_callback_info info) {
   napi_value given[3], name;
   size_t count = 3;

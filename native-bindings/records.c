@@ -1,10 +1,9 @@
 /*
- * The two loops that read every produced byte: CRC-32C, and the walk over the records of a batch. crc32c-plain.ts and
- * engine/log/validation/walk-records.ts do the same in TypeScript, and explain what is checked and why; a test compares
- * both. The bytes come from untrusted clients: only the range that the caller gives is read, and that is checked
- * against its array.
+ * The two loops that read every produced byte: CRC-32C and record validation. crc32c-plain.ts and
+ * engine/log/validation/walk-records.ts are the TypeScript versions, and explain the checks; a test compares them with
+ * this file. The input is untrusted, so only the given range is read, after a bounds check against its array.
  *
- * It needs a processor with an instruction for CRC-32C.
+ * This addon requires a CPU with a CRC-32C instruction.
  */
 #define NAPI_VERSION 8
 #include <math.h>
@@ -30,7 +29,7 @@ static bool has_crc(void) {
 #define WITH_CRC __attribute__((target("+crc")))
 #define CRC_BYTE(sum, byte) __crc32cb(sum, byte)
 #define CRC_WORD(sum, word) __crc32cd(sum, word)
-/* HWCAP_CRC32 of the kernel's headers. */
+/* Bit 7 is HWCAP_CRC32 in the kernel's headers. */
 static bool has_crc(void) { return getauxval(AT_HWCAP) & 1 << 7; }
 #else
 #error "no instruction for CRC-32C: the plain twin serves"
@@ -38,11 +37,13 @@ static bool has_crc(void) { return getauxval(AT_HWCAP) & 1 << 7; }
 
 /* -- CRC-32C ------------------------------------------------------------------------------------------------------- */
 
-/* The instruction takes three cycles, and one can start in each cycle, so three ranges are summed at a time. */
+/*
+ * The CRC instruction has a latency of three cycles and a throughput of one per cycle, so three ranges are interleaved.
+ */
 #define LONG_BYTES 4096
 #define SHORT_BYTES 256
 
-/* The effect of so many zero bytes on a sum, by the bytes of the sum. */
+/* Tables that advance a CRC over LONG_BYTES or SHORT_BYTES of zeros, indexed by each of the CRC's four bytes. */
 static uint32_t over_long[4][256], over_short[4][256];
 
 static inline uint64_t word_at(const uint8_t *bytes) {
@@ -77,16 +78,16 @@ WITH_CRC static inline uint32_t three(uint32_t sum, const uint8_t *bytes, size_t
 
 #if defined(__x86_64__)
 /*
- * Processors that can multiply polynomials, four times 128 bits with one instruction, compute the sum three times as
- * fast. The input is folded into 256 bytes that have the same sum as everything before them ("Fast CRC Computation for
- * Generic Polynomials Using PCLMULQDQ", Intel 2009). Bits are in the order of CRC-32C, the highest power first.
+ * CPUs with 512-bit carry-less multiplication compute the CRC three times as fast. The input is folded into 256 bytes
+ * that have the same CRC ("Fast CRC Computation for Generic Polynomials Using PCLMULQDQ", Intel 2009). Bits are
+ * reflected as in CRC-32C, with the highest power first.
  */
 #define WITH_FOLDING __attribute__((target("avx512f,vpclmulqdq,sse4.2,crc32")))
 #define FOLDED_BYTES 256
 #define LEAST_FOLDED_BYTES 1024
 #define HALF_FOLDED_BYTES 128
 
-/* Moves 16 bytes forward by a fixed distance: one factor for each half. */
+/* The constants that fold a 16-byte lane forward by a fixed distance, one for each 64-bit half. */
 typedef struct {
   uint64_t first, second;
 } Distance;
@@ -104,7 +105,7 @@ static Distance distance(int bytes) {
   return (Distance){power_of_x(bytes * 8 + 32), power_of_x(bytes * 8 - 32)};
 }
 
-/* The registers of AVX-512, which the kernel must save too. */
+/* The XCR0 bits that show that the kernel saves the AVX-512 registers. */
 #define ZMM_STATE 0xe6
 
 static bool has_folding(void) {
@@ -115,7 +116,7 @@ static bool has_folding(void) {
   return __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_AVX512F) && (c & bit_VPCLMULQDQ);
 }
 
-/* The registers of AVX. */
+/* The XCR0 bits for the AVX registers. */
 #define YMM_STATE 0x06
 
 static bool has_half_folding(void) {
@@ -144,7 +145,7 @@ WITH_FOLDING static inline __m512i factors_of(Distance distance) {
   return _mm512_broadcast_i32x4(_mm_set_epi64x((int64_t)distance.second, (int64_t)distance.first));
 }
 
-/* Continues `sum` with `length` bytes, a multiple of FOLDED_BYTES greater than 0. */
+/* Updates the CRC with `length` bytes, which must be a positive multiple of FOLDED_BYTES. */
 WITH_FOLDING static uint32_t sum_folded(uint32_t sum, const uint8_t *bytes, size_t length) {
   const uint8_t *end = bytes + length;
   __m512i a = _mm512_xor_si512(_mm512_loadu_si512(bytes), _mm512_zextsi128_si512(_mm_cvtsi32_si128((int)sum)));
@@ -165,9 +166,9 @@ WITH_FOLDING static uint32_t sum_folded(uint32_t sum, const uint8_t *bytes, size
 }
 
 /*
- * Processors that multiply two times 128 bits at once are no faster with that than with their instruction. But both use
- * different parts of the processor, so a block is summed in both ways at the same time: its first part, three stretches
- * long, by the instruction, and the rest by folding.
+ * With only 256-bit carry-less multiplication, folding is no faster than the CRC instruction. However, the two use
+ * different execution units, so they run in parallel: the instruction handles the first three ranges of a block, and
+ * folding handles the rest.
  */
 #define WITH_HALF_FOLDING __attribute__((target("avx2,vpclmulqdq,sse4.2,crc32")))
 #define STEP_BYTES 32
@@ -190,7 +191,7 @@ WITH_HALF_FOLDING static inline __m256i half_at(const uint8_t *bytes) {
   return _mm256_loadu_si256((const __m256i *)bytes);
 }
 
-/* Continues `sum` with BLOCK_BYTES. */
+/* Updates the CRC with one block of BLOCK_BYTES. */
 WITH_HALF_FOLDING static uint32_t sum_block(uint32_t sum, const uint8_t *bytes) {
   const uint8_t *folded = bytes + 3 * LONG_BYTES, *end = bytes + LONG_BYTES;
   uint32_t second = 0, third = 0;
@@ -216,7 +217,7 @@ WITH_HALF_FOLDING static uint32_t sum_block(uint32_t sum, const uint8_t *bytes) 
 }
 #endif
 
-/* For processors that have only the CRC instruction. */
+/* Uses only the CRC instruction. This handles short inputs, the tail after folding, and CPUs that cannot fold. */
 WITH_CRC static uint32_t crc32c_by_instruction(uint32_t sum, const uint8_t *bytes, size_t length) {
   sum = ~sum;
   for (; length >= 3 * LONG_BYTES; bytes += 3 * LONG_BYTES, length -= 3 * LONG_BYTES) sum = three(sum, bytes, LONG_BYTES, over_long);
@@ -241,9 +242,9 @@ static uint32_t crc32c(uint32_t sum, const uint8_t *bytes, size_t length) {
   return crc32c_by_instruction(sum, bytes, length);
 }
 
-/* -- The walk over records ----------------------------------------------------------------------------------------- */
+/* -- Record validation --------------------------------------------------------------------------------------------- */
 
-/* In the order of `recordFaults` of engine/base/records.ts. */
+/* The order must match `recordFaults` in engine/base/record-walk.ts. */
 enum { WELL, RECORD_COUNT, RECORD_LENGTH, TIMESTAMP_DELTA, OFFSET_DELTA, KEY_LENGTH, VALUE_LENGTH, BYTES_BEHIND };
 
 #define NULL_LENGTH 1
@@ -253,7 +254,10 @@ typedef struct {
   double min_timestamp_delta, max_timestamp_delta, null_keys;
 } Walked;
 
-/* A varint in its zig-zag form, all of it before `end`. NULL: it does not end, or is 2^31 or more. */
+/*
+ * Reads a varint without zigzag decoding. Returns the next position, or NULL if the varint is not terminated before
+ * `end`, or is 2^31 or more.
+ */
 static inline const uint8_t *read_varint(const uint8_t *at, const uint8_t *end, uint32_t *value) {
   if (at >= end) return NULL;
   uint32_t byte = *at++;
@@ -278,7 +282,7 @@ static inline const uint8_t *read_varint(const uint8_t *at, const uint8_t *end, 
   return NULL;
 }
 
-/* The same for a varlong, as a double: exact up to 2^53, and rounded beyond that. */
+/* Like read_varint, but reads a varlong into a double, which is exact up to 2^53. */
 static const uint8_t *read_varlong(const uint8_t *at, const uint8_t *end, double *value) {
   double sum = 0, scale = 1;
   for (int count = 0; count < 10; count++) {
@@ -314,7 +318,7 @@ static const uint8_t *skip_headers(const uint8_t *at, const uint8_t *end) {
   return at;
 }
 
-/* An offset delta in its required encoding, of up to two bytes. */
+/* The expected encoding of an offset delta, in one or two bytes. */
 typedef struct {
   uint32_t code, mask, bytes;
 } Offset;
@@ -326,8 +330,9 @@ static inline Offset offset_of(uint32_t index) {
 }
 
 /*
- * Most records have a length of two bytes, a timestamp delta of one, a short key or none, and no headers. They are
- * checked here in a third of the steps. Returns the end of such a record, or NULL for any other, valid or not.
+ * The fast path for typical records, which have a two-byte length, a one-byte timestamp delta, a short or null key, and
+ * no headers. It takes a third of the steps. Returns the end of the record, or NULL for all other records, valid or
+ * not.
  */
 static inline const uint8_t *skip_usual(const uint8_t *at, const uint8_t *end, uint32_t index, uint32_t *delta, uint32_t *null_keys) {
   if (index >= 0x2000 || end - at < 8) return NULL;
@@ -356,8 +361,8 @@ static inline const uint8_t *skip_usual(const uint8_t *at, const uint8_t *end, u
 
 static int walk(const uint8_t *start, const uint8_t *end, uint32_t count, Walked *walked) {
   /*
-   * The next record begins where this one ends by its length, which is known before its fields are read. So the
-   * processor can work some records ahead of the checks.
+   * The next record's position depends only on this record's length, not on its fields, so the CPU can run several
+   * records ahead of the checks.
    */
   const uint8_t *next = start;
   double min_delta = INFINITY, max_delta = -INFINITY;
@@ -376,7 +381,7 @@ static int walk(const uint8_t *start, const uint8_t *end, uint32_t count, Walked
     if (at == NULL || (value & 1) || value < 2 * LEAST_RECORD_BYTES || value >> 1 > (size_t)(end - at)) return RECORD_LENGTH;
     const uint8_t *record_end = at + (value >> 1);
     next = record_end;
-    at++; /* The attributes of a record have no meaning yet. */
+    at++; /* Record attributes are unused. */
     double delta;
     if (*at < 0x80) {
       value = *at++;
@@ -413,7 +418,7 @@ static int walk(const uint8_t *start, const uint8_t *end, uint32_t count, Walked
   return WELL;
 }
 
-/* -- What JavaScript calls ----------------------------------------------------------------------------------------- */
+/* -- JavaScript exports -------------------------------------------------------------------------------------------- */
 
 #define MOST_ARGUMENTS 4
 
@@ -460,12 +465,12 @@ static napi_value call_crc32c(napi_env env, napi_callback_info info) {
   return call_sum(env, info, crc32c);
 }
 
-/* crc32cByInstruction(bytes, initial, start, end): the same, for tests */
+/* crc32cByInstruction(bytes, initial, start, end): crc32c without folding, for tests. */
 static napi_value call_crc32c_by_instruction(napi_env env, napi_callback_info info) {
   return call_sum(env, info, crc32c_by_instruction);
 }
 
-/* walk(bytes, start, end, count): the fault, or 0 with `walked` filled in. */
+/* walk(bytes, start, end, count): returns a validation error, or fills in `walked` and returns 0. */
 static napi_value call_walk(napi_env env, napi_callback_info info) {
   uint8_t *bytes;
   size_t length;
@@ -487,7 +492,7 @@ NAPI_MODULE_INIT() {
   napi_value buffer, array;
   void *walked;
   if (!has_crc()) return refuse(env, "this processor has no instruction for CRC-32C");
-  /* Every thread writes the same values, so several may load the module at once. */
+  /* All threads share the tables. Threads that fill them concurrently write the same values. */
   if (over_long[0][1] == 0) {
 #if defined(__x86_64__)
     fill_over(over_folded_part, FOLDED_PART_BYTES);
@@ -498,7 +503,7 @@ NAPI_MODULE_INIT() {
 #if defined(__x86_64__)
   prepare_folding();
 #endif
-  /* `exports` keeps it alive, and the module's cache keeps `exports` as long as its thread lives. */
+  /* The reference below keeps the buffer alive until the thread exits. */
   if (napi_create_arraybuffer(env, sizeof(Walked), &walked, &buffer) != napi_ok) return NULL;
   if (napi_create_typedarray(env, napi_float64_array, sizeof(Walked) / sizeof(double), buffer, 0, &array) != napi_ok) return NULL;
   napi_ref keep;

@@ -1,13 +1,12 @@
 /*
- * The sockets of one thread: reads into memory that the caller names, gathered writes, parts of files, and one call
- * into JavaScript for all sockets with events (engine/io/net/native-sockets.ts). Node's streams need several objects
- * and callbacks for each read and write; this needs only the system call.
+ * Socket I/O for one thread: reads into the caller's buffers, vectored writes, sendfile, and a single JavaScript
+ * callback for all ready sockets (engine/io/net/native-sockets.ts). Node's streams need several objects and callbacks
+ * for each read and write; this addon needs only the system call.
  *
- * Other threads wake this one through an eventfd in the same set, which costs half as much as Atomics.waitAsync.
+ * The sockets have their own epoll set, which the thread's libuv event loop watches. Only the libuv functions declared
+ * below are used; they have not changed since libuv 1.19, and every Node release exports them.
  *
- * The sockets are polled through a separate epoll descriptor, which this thread's event loop watches. The loop is
- * libuv's. Only the functions declared below are used; they have not changed since libuv 1.19, and every Node exports
- * them.
+ * Other threads wake this thread through an eventfd in the same set, which costs half as much as Atomics.waitAsync.
  */
 #define NAPI_VERSION 8
 #define _GNU_SOURCE
@@ -40,8 +39,8 @@ enum { events_at_once = 256, pieces_at_once = 256, looked_bytes = 1 << 20 };
 enum { most_wakers = 4096, waker_slot = -1 };
 
 /*
- * The eventfds of the process, by token; 0 is no token. They are used again but never closed, because a thread may wake
- * one that has just ended, and the number of a closed descriptor could be a log file's by then.
+ * The process's eventfds, indexed by token; token 0 is invalid. They are reused but never closed: a thread may try to
+ * wake a thread that has just exited, and by then a closed descriptor could have been reused for a log file.
  */
 static struct {
   int fd;
@@ -66,7 +65,7 @@ typedef struct {
   int slots;
   int watched;
   int waker;
-  size_t received; /* since events were last awaited */
+  size_t received; /* bytes read since the event loop last polled */
   int32_t *events; /* pairs of slot and flags, read by JavaScript */
   napi_ref events_ref;
 } Sockets;
@@ -133,7 +132,7 @@ static void on_closed(void *poll) {
   napi_remove_async_cleanup_hook(cleanup);
 }
 
-/* The thread ends, for whatever reason: its peers must notice. */
+/* Runs whenever a thread exits. Closes its sockets, so that the peers see a disconnect. */
 static void on_cleanup(napi_async_cleanup_hook_handle handle, void *data) {
   (void)handle;
   Sockets *s = data;
@@ -144,7 +143,7 @@ static void on_cleanup(napi_async_cleanup_hook_handle handle, void *data) {
   if (s->waker != 0) release_waker(s->waker);
 }
 
-/* A socket with awaited events keeps the loop alive, as Node's sockets do. */
+/* A watched socket keeps the event loop alive, as Node's sockets do. */
 static void set_watched(Sockets *s, int slot, int is_watched) {
   if (s->sockets[slot].is_watched == is_watched) return;
   s->sockets[slot].is_watched = is_watched;
@@ -153,7 +152,7 @@ static void set_watched(Sockets *s, int slot, int is_watched) {
   else uv_ref(s->poll);
 }
 
-/* open(events, happened): false if this Node is not as expected. To be called once in each thread. */
+/* open(events, happened): call once per thread. Returns false if Node's libuv is incompatible or setup fails. */
 static napi_value call_open(napi_env env, napi_callback_info info) {
   napi_value given[2], value;
   size_t count = 2, length = 0;
@@ -189,7 +188,7 @@ static napi_value call_open(napi_env env, napi_callback_info info) {
   return napi_get_boolean(env, 1, &value) == napi_ok ? value : NULL;
 }
 
-/* Reads `count` numeric arguments into `into`, beginning with the socket's slot, and returns the thread's sockets. */
+/* Reads `count` arguments into `given`. Returns the thread's sockets, or NULL on failure. */
 static Sockets *begin(napi_env env, napi_callback_info info, napi_value *given, size_t count) {
   void *data = NULL;
   size_t got = count;
@@ -199,7 +198,7 @@ static Sockets *begin(napi_env env, napi_callback_info info, napi_value *given, 
   return data;
 }
 
-/* The same for a call on an open socket; returns the descriptor, or -1 */
+/* Like `begin`, for calls whose first argument is a slot. Returns the slot's descriptor, or -1. */
 static int begin_on(napi_env env, napi_callback_info info, napi_value *given, size_t count, Sockets **sockets) {
   int32_t at;
   Sockets *s = *sockets = begin(env, info, given, count);
@@ -207,14 +206,20 @@ static int begin_on(napi_env env, napi_callback_info info, napi_value *given, si
   return s->sockets[at].fd;
 }
 
-/* lookAgain(): the number of new events. After many bytes there are none: those are written while they are in the cache. */
+/*
+ * lookAgain(): polls again and returns the number of events. Returns 0 once `looked_bytes` have been received, so that
+ * the data is written while it is still in the CPU cache.
+ */
 static napi_value call_look_again(napi_env env, napi_callback_info info) {
   Sockets *s = begin(env, info, NULL, 0);
   if (s == NULL) return refuse(env, "the sockets are not open");
   return number(env, s->received < looked_bytes ? take_events(s) : 0);
 }
 
-/* wakeToken(): the token with which other threads wake this one, or 0. Edge-triggered, so the eventfd is never read. */
+/*
+ * wakeToken(): returns the token that other threads use to wake this thread, or 0 on failure. The eventfd is
+ * edge-triggered, so it never needs to be read.
+ */
 static napi_value call_wake_token(napi_env env, napi_callback_info info) {
   Sockets *s = begin(env, info, NULL, 0);
   if (s == NULL) return refuse(env, "the sockets are not open");
@@ -225,7 +230,7 @@ static napi_value call_wake_token(napi_env env, napi_callback_info info) {
   return number(env, s->waker);
 }
 
-/* wake(token), on any thread */
+/* wake(token): may be called from any thread. */
 static napi_value call_wake(napi_env env, napi_callback_info info) {
   napi_value given[1];
   size_t count = 1;
@@ -241,8 +246,8 @@ static napi_value call_wake(napi_env env, napi_callback_info info) {
 static int64_t outcome(ssize_t done) { return done < 0 ? -errno : done; }
 
 /*
- * add(slot, fd): continues the connection under a new descriptor, unless the result is below 0. This is a single call,
- * because a thread that ended between two would leave the connection open for good, and its peer waiting.
+ * add(slot, fd): duplicates the descriptor and registers the duplicate. Returns 0 or a negative errno. Both steps are
+ * in one call, because a thread that exited between them would leak the connection and leave its peer waiting.
  */
 static napi_value call_add(napi_env env, napi_callback_info info) {
   napi_value given[2];
@@ -273,7 +278,7 @@ static napi_value call_add(napi_env env, napi_callback_info info) {
   return number(env, 0);
 }
 
-/* watch(slot, flags): sets the awaited events; -1: none, not even errors */
+/* watch(slot, flags): sets the epoll event mask. -1 disables all events, including errors. */
 static napi_value call_watch(napi_env env, napi_callback_info info) {
   napi_value given[2];
   int32_t slot, flags;
@@ -290,7 +295,7 @@ static napi_value call_watch(napi_env env, napi_callback_info info) {
   return number(env, outcome(done));
 }
 
-/* read(slot, into): bytes, 0 at the end, or the negative errno */
+/* read(slot, into): returns the number of bytes read, 0 at EOF, or a negative errno. */
 static napi_value call_read(napi_env env, napi_callback_info info) {
   napi_value given[2];
   void *data;
@@ -305,8 +310,8 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
 }
 
 /*
- * write(slot, pieces, from, to, skip, more): writes pieces[from .. to) without the first `skip` bytes; `more`: further
- * bytes follow at once
+ * write(slot, pieces, from, to, skip, more): writes pieces[from .. to), skipping the first `skip` bytes. `more` sets
+ * MSG_MORE.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
   napi_value given[6], piece;
@@ -336,7 +341,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
   return number(env, outcome(sendmsg(fd, &message, MSG_NOSIGNAL | (more ? MSG_MORE : 0))));
 }
 
-/* sendFile(slot, fd, position, length): bytes, 0 at the file's end, or the negative errno */
+/* sendFile(slot, fd, position, length): returns the number of bytes sent, 0 at EOF, or a negative errno. */
 static napi_value call_send_file(napi_env env, napi_callback_info info) {
   napi_value given[4];
   int32_t file;
@@ -351,7 +356,7 @@ static napi_value call_send_file(napi_env env, napi_callback_info info) {
   return number(env, outcome(sendfile(fd, file, &at, (size_t)length)));
 }
 
-/* shutDown(slot): ends the sending direction */
+/* shutDown(slot): shuts down the socket's write side. */
 static napi_value call_shut_down(napi_env env, napi_callback_info info) {
   napi_value given[1];
   Sockets *s;
@@ -359,7 +364,7 @@ static napi_value call_shut_down(napi_env env, napi_callback_info info) {
   return fd < 0 ? refuse(env, "shutDown takes an open slot") : number(env, outcome(shutdown(fd, SHUT_WR)));
 }
 
-/* descriptor(slot): the descriptor, which still belongs to the socket */
+/* descriptor(slot): returns the socket's descriptor without transferring ownership. */
 static napi_value call_descriptor(napi_env env, napi_callback_info info) {
   napi_value given[1];
   Sockets *s;
@@ -380,7 +385,7 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
   if (reset) setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
   s->sockets[slot].fd = -1;
   set_watched(s, slot, 0);
-  /* Removed explicitly: the connection may be open under another descriptor, and would be watched for ever. */
+  /* Closing does not remove a socket from the epoll set while a duplicate descriptor is open. */
   epoll_ctl(s->epoll, EPOLL_CTL_DEL, fd, NULL);
   return number(env, outcome(close(fd)));
 }

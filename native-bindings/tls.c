@@ -1,6 +1,6 @@
 /*
- * TLS for the sockets of one thread (engine/io/net/native-tls.ts): decrypts into memory that the caller names, and
- * encrypts from where the bytes lie. Node's streams copy each byte several times, and call JavaScript for every 16 KB.
+ * TLS for one thread's sockets (engine/io/net/native-tls.ts). It decrypts into and encrypts from the caller's buffers,
+ * whereas Node's streams copy each byte several times and call JavaScript for every 16 KB.
  */
 #define NAPI_VERSION 8
 #define _GNU_SOURCE
@@ -20,10 +20,10 @@ enum { no_compression = 1 << 17, no_tickets = 1 << 14, server_preference = 1 << 
 enum { control_server_name = 55, verify_peer = 1, partial_chain = 0x80000 };
 enum { partial_writes = 1, moving_buffers = 2, released_buffers = 16 };
 enum { error_none, error_ssl, error_want_read, error_want_write, error_lookup, error_system, error_closed };
-/* A record has 16 KB at most. Several are read from the socket at once. */
+/* A TLS record holds at most 16 KB. The read buffer fits several, to save system calls. */
 enum { record_bytes = 16384, read_buffer_bytes = 4 * (record_bytes + 512) };
 enum { reason_bytes = 160 };
-/* Results beside errors of the system, which are negative */
+/* Result codes. System errors are returned as a negative errno. */
 enum { wants_read = 1, wants_write = 2, failed = -EPROTO };
 
 typedef struct {
@@ -34,8 +34,8 @@ typedef struct {
 } Tls;
 
 /*
- * Connections on their way to another thread, each under the number of its descriptor's offer (descriptors.c), which is
- * never used again. One thread owns each, and frees it if it ends before another has taken it.
+ * A connection that is moving to another thread, identified by its descriptor's offer number (descriptors.c), which is
+ * never reused. If the owning thread exits before the offer is taken, the offer is freed.
  */
 typedef struct Offer {
   struct Offer *next;
@@ -80,7 +80,7 @@ static void release(napi_env env, void *data, void *hint) {
   free(tls);
 }
 
-/* Reads the arguments; returns the connection of the slot that comes first, or NULL */
+/* Reads the arguments, the first of which is a slot. Returns that slot's connection, or NULL. */
 static SSL *begin(napi_env env, napi_callback_info info, napi_value *given, size_t count, Tls **tls) {
   void *data = NULL;
   size_t got = count;
@@ -92,7 +92,7 @@ static SSL *begin(napi_env env, napi_callback_info info, napi_value *given, size
   return slot < 0 || slot >= (*tls)->slots ? NULL : (*tls)->connections[slot];
 }
 
-/* What a call came to: wants_read, wants_write, 0 where the peer is done, or a negative error */
+/* Maps an OpenSSL result to wants_read, wants_write, 0 if the peer has closed, or a negative errno. */
 static int outcome(char why[reason_bytes], SSL *ssl, int result) {
   int error = errno;
   switch (SSL_get_error(ssl, result)) {
@@ -103,7 +103,7 @@ static int outcome(char why[reason_bytes], SSL *ssl, int result) {
     case error_closed:
       return 0;
     case error_system:
-      /* Without an errno, the connection ended without a goodbye. */
+      /* An errno of 0 means that the peer closed the connection without a close_notify alert. */
       return error == 0 ? 0 : -error;
     default: {
       const char *reason = ERR_reason_error_string(ERR_peek_last_error());
@@ -122,7 +122,7 @@ static void release_context(napi_env env, void *context, void *hint) {
   SSL_CTX_free(context);
 }
 
-/* The certificates of a PEM text: our own with its chain, or those that peers' certificates must lead to */
+/* Loads PEM certificates, either as trust anchors or as this side's certificate and chain. */
 static int add_certificates(SSL_CTX *context, const char *pem, int are_trusted) {
   BIO *bio = BIO_new_mem_buf(pem, -1);
   int count = 0, is_good = bio != NULL;
@@ -133,7 +133,7 @@ static int add_certificates(SSL_CTX *context, const char *pem, int are_trusted) 
       is_good = X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate) == 1 &&
                 SSL_CTX_add_client_CA(context, certificate) == 1;
     else if (count == 0) is_good = SSL_CTX_use_certificate(context, certificate) == 1;
-    /* With 1 the chain holds a count of its own. */
+    /* The argument 1 makes the chain take its own reference to the certificate. */
     else is_good = SSL_CTX_ctrl(context, control_chain, 1, certificate) == 1;
     X509_free(certificate);
     count++;
@@ -165,8 +165,9 @@ static napi_value call_is_known(napi_env env, napi_callback_info info) {
 }
 
 /*
- * context(key, chain, trusted, ciphers, suites, min, max): what connections of a listener have in common; the texts are
- * in PEM. A server's `trusted` may be empty, and a client's `key`. null: this OpenSSL is not known, or does not take them.
+ * context(key, chain, trusted, ciphers, suites, min, max): creates an SSL_CTX for connections to share. The key and
+ * certificates are in PEM. `trusted` may be empty for a server, and `key` for a client. Returns null if this OpenSSL
+ * version is unsupported or rejects the settings.
  */
 static napi_value call_context(napi_env env, napi_callback_info info) {
   napi_value given[7], value;
@@ -200,7 +201,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
   return napi_get_null(env, &value) == napi_ok ? value : NULL;
 }
 
-/* False: there is no memory for so many slots */
+/* Grows the connection table to include `slot`. Returns false if allocation fails. */
 static int make_slot(Tls *tls, int slot) {
   if (slot < tls->slots) return 1;
   int slots = slot < 64 ? 64 : slot * 2;
@@ -213,8 +214,8 @@ static int make_slot(Tls *tls, int slot) {
 }
 
 /*
- * accept(slot, fd, context, verify) and connect(slot, fd, context, serverName) begin the server's and the client's side on
- * a descriptor, which stays the caller's. A client always verifies the server's chain.
+ * accept(slot, fd, context, verify) and connect(slot, fd, context, serverName) start TLS as a server and as a client.
+ * The caller still owns the descriptor. A client always verifies the server's chain.
  */
 static napi_value accept_or_connect(napi_env env, napi_callback_info info, int is_client) {
   napi_value given[4];
@@ -251,7 +252,7 @@ static napi_value accept_or_connect(napi_env env, napi_callback_info info, int i
 static napi_value call_accept(napi_env env, napi_callback_info info) { return accept_or_connect(env, info, 0); }
 static napi_value call_connect(napi_env env, napi_callback_info info) { return accept_or_connect(env, info, 1); }
 
-/* SSL_get_error needs an empty error queue. Looking at it is much cheaper than clearing it. */
+/* SSL_get_error needs an empty error queue. Peeking at the queue is much cheaper than clearing it. */
 static void clear_errors(void) {
   if (ERR_peek_last_error() != 0) ERR_clear_error();
   errno = 0;
@@ -262,7 +263,7 @@ static int continue_handshake(SSL *ssl, char why[reason_bytes]) {
   clear_errors();
   int result = SSL_do_handshake(ssl);
   if (result == 1) {
-    /* Not before: clients that never finish their handshake must not take much memory. */
+    /* Enlarge the read buffer only now, so that clients that never finish the handshake use little memory. */
     SSL_set_default_read_buffer_len(ssl, read_buffer_bytes);
     return 0;
   }
@@ -279,7 +280,7 @@ static napi_value call_handshake(napi_env env, napi_callback_info info) {
   return number(env, continue_handshake(ssl, tls->reason));
 }
 
-/* One step of a handshake in libuv's pool. A thread that ends waits for its steps before it closes their sockets. */
+/* One handshake step in libuv's pool. An exiting thread waits for its pending steps before closing their sockets. */
 typedef struct {
   napi_async_work work;
   napi_ref done;
@@ -314,7 +315,7 @@ static void finish_step(napi_env env, napi_status status, void *data) {
   free_step(env, step);
 }
 
-/* handshakeInPool(slot, done): the slot is empty meanwhile, so that every other call on it is refused */
+/* handshakeInPool(slot, done): empties the slot until the step completes, so that other calls on it are rejected. */
 static napi_value call_handshake_in_pool(napi_env env, napi_callback_info info) {
   napi_value given[2], name;
   Tls *tls;
@@ -335,7 +336,10 @@ static napi_value call_handshake_in_pool(napi_env env, napi_callback_info info) 
   return NULL;
 }
 
-/* read(slot, into): bytes, 0 at the end, or the negative errno. Less than there is room for: nothing is buffered. */
+/*
+ * read(slot, into): returns the number of bytes read, 0 at EOF, or a negative errno. A short read means that no
+ * decrypted data remains buffered.
+ */
 static napi_value call_read(napi_env env, napi_callback_info info) {
   napi_value given[2];
   void *into;
@@ -350,12 +354,12 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
     int result = SSL_read(ssl, (char *)into + read, left > INT_MAX ? INT_MAX : (int)left);
     if (result > 0) {
       read += (size_t)result;
-      /* A short record ends a message, so another system call would rarely find more. If there is more, epoll says so. */
+      /* A short record usually ends a message, so skip the next system call. epoll reports any further data. */
       if (result < record_bytes / 2 && !SSL_has_pending(ssl)) break;
       continue;
     }
     int found = outcome(tls->reason, ssl, result);
-    /* What was read comes first. The next call tells the rest again. */
+    /* Return the data first. The next call reports the error or EOF again. */
     if (read > 0) break;
     return number(env, found > 0 ? -EAGAIN : found);
   }
@@ -363,9 +367,9 @@ static napi_value call_read(napi_env env, napi_callback_info info) {
 }
 
 /*
- * write(slot, pieces, from, to, skip, max): encrypts and writes pieces[from .. to) without the first `skip` bytes, and
- * stops after `max` bytes. Returns the bytes that were taken, or the negative errno. After EAGAIN the same bytes must
- * come again, with or without more.
+ * write(slot, pieces, from, to, skip, max): encrypts and writes pieces[from .. to), skipping the first `skip` bytes,
+ * and stops after the record that reaches `max` bytes. Returns the number of bytes consumed, or a negative errno. After
+ * EAGAIN, the caller must retry with the same bytes, and may append more.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
   napi_value given[6], piece;
@@ -415,7 +419,7 @@ static napi_value call_write(napi_env env, napi_callback_info info) {
   return number(env, (int64_t)written);
 }
 
-/* hasPending(slot): 1 if bytes were received that no read has returned */
+/* hasPending(slot): returns 1 if OpenSSL has buffered data that has not been read yet. */
 static napi_value call_has_pending(napi_env env, napi_callback_info info) {
   napi_value given[1];
   Tls *tls;
@@ -423,7 +427,7 @@ static napi_value call_has_pending(napi_env env, napi_callback_info info) {
   return ssl == NULL ? refuse(env, "hasPending takes a slot in use") : number(env, SSL_has_pending(ssl));
 }
 
-/* certificate(slot, into): the length of the peer's certificate in DER; it is written if there is room. 0: none */
+/* certificate(slot, into): writes the peer's DER certificate if it fits. Returns its length, or 0 if there is none. */
 static napi_value call_certificate(napi_env env, napi_callback_info info) {
   napi_value given[2];
   void *into;
@@ -441,7 +445,7 @@ static napi_value call_certificate(napi_env env, napi_callback_info info) {
   return number(env, length);
 }
 
-/* shutDown(slot): tells the peer that nothing more comes */
+/* shutDown(slot): sends a close_notify alert. */
 static napi_value call_shut_down(napi_env env, napi_callback_info info) {
   napi_value given[1];
   Tls *tls;
@@ -466,7 +470,7 @@ static napi_value call_close(napi_env env, napi_callback_info info) {
   return number(env, 0);
 }
 
-/* offer(slot, number): takes the connection out of its slot, with the bytes that it has buffered */
+/* offer(slot, number): moves the connection and its buffered data from the slot to an offer. */
 static napi_value call_offer(napi_env env, napi_callback_info info) {
   napi_value given[2];
   int32_t slot = -1;
@@ -484,7 +488,7 @@ static napi_value call_offer(napi_env env, napi_callback_info info) {
   return number(env, 0);
 }
 
-/* Reads the arguments, of which the first is the number of an offer; returns this thread's state, or NULL */
+/* Reads the arguments, the first of which is an offer number. Returns this thread's state, or NULL. */
 static Tls *begin_offer(napi_env env, napi_callback_info info, napi_value *given, size_t count, int64_t *offered) {
   void *data = NULL;
   size_t got = count;
@@ -493,7 +497,10 @@ static Tls *begin_offer(napi_env env, napi_callback_info info, napi_value *given
   return is_good ? data : NULL;
 }
 
-/* hold(number): this thread owns the offer from now on, or with `discard` frees it. -ENOENT: it is gone. */
+/*
+ * hold(number) makes this thread the offer's owner, and discard(number) frees the offer. Both return -ENOENT if it no
+ * longer exists.
+ */
 static napi_value hold_or_discard(napi_env env, napi_callback_info info, int holds) {
   napi_value given[1];
   int64_t offered;
@@ -510,7 +517,7 @@ static napi_value hold_or_discard(napi_env env, napi_callback_info info, int hol
 static napi_value call_hold(napi_env env, napi_callback_info info) { return hold_or_discard(env, info, 1); }
 static napi_value call_discard(napi_env env, napi_callback_info info) { return hold_or_discard(env, info, 0); }
 
-/* take(number, slot, fd): continues an offered connection on a descriptor, which stays the caller's */
+/* take(number, slot, fd): resumes an offered connection on `fd`, which the caller still owns. */
 static napi_value call_take(napi_env env, napi_callback_info info) {
   napi_value given[3];
   int32_t slot, fd;

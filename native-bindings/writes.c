@@ -1,8 +1,10 @@
 /*
- * Writes to files, in two ways. Immediate writes cost only the system call; Node's own take half as long again. Writes
- * that are waited for briefly are made by a separate thread for each disk while the caller waits. If they take too
- * long, the caller continues, and is told of their end later. So a disk that stalls holds up no thread for longer than
- * that. Synchronous writes cannot guarantee this, and Node's pool costs several times as much.
+ * Two ways to write to files:
+ *
+ * - A synchronous write costs only the system call; Node's takes 50% longer.
+ * - A write with a deadline runs on the disk's writer thread while the caller waits. If the deadline passes, the caller
+ *   continues and is notified on completion, so a stalled disk blocks it only until the deadline. Synchronous writes
+ *   cannot guarantee this, and Node's pool costs several times as much.
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
@@ -31,15 +33,15 @@ struct writer {
   double *table;
   uint32_t count;
   size_t piece_bytes;
-  /* How long the last batch was off the CPU, or 0 if it never slept: waiting for a CPU is no stall of the disk. */
+  /* The last batch's off-CPU time. It is 0 if the thread never slept, because waiting for a CPU is not a disk stall. */
   double blocked_ms;
   struct iovec *buffers;
   uint32_t room;
   napi_async_work work;
   napi_ref callback;
   /*
-   * Counts the references from JavaScript and from a running `finish`: when a thread ends, the first may be dropped
-   * before the second.
+   * The reference count. JavaScript and a pending `finish` each hold a reference, because JavaScript's may be dropped
+   * first when the thread exits.
    */
   int holds;
 };
@@ -53,7 +55,7 @@ static void change(struct writer *writer, int state) {
   syscall(SYS_futex, &writer->state, FUTEX_WAKE_PRIVATE, 2, NULL, NULL, 0);
 }
 
-/* Returns the bytes written, fewer than wanted if a call wrote only a part, or the negative number of an error. */
+/* Returns the number of bytes written, or a negative errno. Stops at the first short write. */
 static double write_all(int fd, off_t position, const struct iovec *buffers, uint32_t count, size_t piece_bytes) {
   off_t written = 0;
   for (uint32_t from = 0; from < count;) {
@@ -106,7 +108,7 @@ static void *serve(void *argument) {
   }
 }
 
-/* True when nothing is being written any more; false if that took longer than `longest`. */
+/* Waits for the current batch. Returns false if the timeout `longest` expires; NULL means no timeout. */
 static int is_done_within(struct writer *writer, const struct timespec *longest) {
   struct timespec begin, now;
   clock_gettime(CLOCK_MONOTONIC, &begin);
@@ -135,7 +137,7 @@ static void end_writer(napi_env env, void *data, void *hint) {
   let_go(writer);
 }
 
-/* Converts `buffers[from .. from + count)` for the kernel; 0: not all of them are bytes. */
+/* Converts `array[from .. from + count)` to iovecs. Returns 0 if an element is not a typed array. */
 static int read_buffers(napi_env env, napi_value array, uint32_t from, uint32_t count, struct iovec *buffers) {
   for (uint32_t index = 0; index < count; index++) {
     napi_value view;
@@ -147,8 +149,8 @@ static int read_buffers(napi_env env, napi_value array, uint32_t from, uint32_t 
 }
 
 /*
- * writeNow(fd, position, buffers, pieceBytes): returns the bytes written, or the negative number of an error. Waits as
- * long as it takes.
+ * writeNow(fd, position, buffers, pieceBytes): blocks without a deadline. Returns the number of bytes written, or a
+ * negative errno.
  */
 static napi_value call_write_now(napi_env env, napi_callback_info info) {
   static const char usage[] = "writeNow takes a descriptor, a position, buffers and bytes";
@@ -181,7 +183,7 @@ static napi_value call_write_now(napi_env env, napi_callback_info info) {
   return napi_create_double(env, written, &returned) == napi_ok ? returned : NULL;
 }
 
-/* open(): returns a writer with its thread, or undefined */
+/* open(): starts a writer thread and returns its handle, or undefined on failure. */
 static napi_value call_open(napi_env env, napi_callback_info info) {
   (void)info;
   struct writer *writer = calloc(1, sizeof *writer);
@@ -210,8 +212,8 @@ static int take_buffers(napi_env env, struct writer *writer, napi_value array) {
 }
 
 /*
- * write(writer, table, count, buffers, pieceBytes, longestMs): whether everything is written. If not, `finish` must
- * follow.
+ * write(writer, table, count, buffers, pieceBytes, longestMs): returns whether the batch completed within `longestMs`.
+ * If it did not, the caller must call `finish`.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
   napi_value given[6], returned;
@@ -251,8 +253,8 @@ static void tell_end(napi_env env, napi_status status, void *data) {
 }
 
 /*
- * finish(writer, done): calls `done` when the writes that `write` did not wait for are done. Uses a thread of libuv's
- * pool.
+ * finish(writer, done): calls `done` when a batch that missed its deadline completes. The wait occupies a thread in
+ * libuv's pool.
  */
 static napi_value call_finish(napi_env env, napi_callback_info info) {
   napi_value given[2], name;
@@ -271,7 +273,7 @@ static napi_value call_finish(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* blockedMs(writer): how long its last batch waited for the disk */
+/* blockedMs(writer): returns how long the writer's last batch was blocked on the disk. */
 static napi_value call_blocked_ms(napi_env env, napi_callback_info info) {
   napi_value given;
   size_t count = 1;

@@ -41,8 +41,8 @@
 #define MAX_GATHERED 64
 #define LANDING_BYTES (1 << 20)
 #define SENDS_AT_ONCE 16 /* consecutive system calls per connection when there are no responses */
-#define SEND_BUFFER_BYTES (128 << 10) /* for acks=0, or the kernel queues seconds of requests; as in the Java producer */
-#define GRACE_NS 60000000000LL /* wait for the last responses at a fixed rate, otherwise for the first */
+#define SEND_BUFFER_BYTES (128 << 10) /* as in the Java producer; stops acks=0 from queuing seconds of requests */
+#define GRACE_NS 60000000000LL /* how long to wait for the last responses (at a fixed rate) or the first one */
 #define SLOTS 4096 /* latency histogram buckets: 64 per power of two, in microseconds */
 
 typedef struct {
@@ -61,7 +61,7 @@ typedef struct {
   int64_t due, begun;  /* at a fixed rate: requests due so far, and how many of them were started */
   int64_t sent_at[MAX_IN_FLIGHT];
   uint32_t sent_bytes[MAX_IN_FLIGHT];
-  char head[64];       /* start of the response that is coming in */
+  char head[64];       /* first bytes of the incoming response */
   uint32_t head_length;
   /* The remaining bytes of the incoming response, or -1 if its size is not known yet. */
   int64_t response_left;
@@ -75,14 +75,14 @@ typedef struct {
   int64_t first_ns, last_ns;
   uint64_t histogram[SLOTS];
   int64_t max_us, turn, missing;
-  int is_draining; /* the round is over, and no further request is begun */
+  int is_draining; /* the round is over, so no new requests are sent */
   int all_due; /* at a fixed rate: no more requests are due before the end */
 } Worker;
 
 static Connection connections[MAX_CONNECTIONS];
 static int connection_count, thread_count, max_in_flight, error_at, responses, gather;
 static int64_t start_ns, warm_until_ns, end_ns, max_bytes, warm_up_ns, duration_ns;
-static double interval_ns; /* between two requests of a connection, or 0 for no limit */
+static double interval_ns; /* time between a connection's requests, or 0 for no limit */
 static pthread_barrier_t all_open;
 static struct sockaddr_in addresses[MAX_PORTS];
 static int port_count;
@@ -327,7 +327,7 @@ static void *run(void *argument) {
     int count = epoll_wait(epoll, events, interval_ns > 0 ? 32 : 256, more ? 0 : 20);
     int64_t now = now_ns();
     if (is_over(w, now) || has_max_bytes) {
-      /* The requests in flight are completed, so that the totals agree with what the broker has stored. */
+      /* Drain the in-flight requests, so that the totals match what the broker has stored. */
       if (interval_ns > 0 || !has_requests_in_flight(w) || now >= end_ns + GRACE_NS) break;
       w->is_draining = 1;
     }

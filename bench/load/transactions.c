@@ -43,7 +43,7 @@ typedef struct {
   uint32_t in_length;
   int fd, is_ending;
   int64_t begun_ns, sent_ns;
-  int64_t again_ns; /* 0 while waiting for a response */
+  int64_t again_ns; /* time of the next retry, or 0 while waiting for a response */
 } Producer;
 
 static Head head;

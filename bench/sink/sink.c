@@ -40,7 +40,7 @@
 #define REUSED_BYTES (32l << 20)
 #define LARGE_RESPONSE_BYTES (64 << 10)
 #define COPIED_BYTES (144l << 20)
-/* size, api key, version, correlation id, length of the client id */
+/* The fixed part of a request header: size, API key, version, correlation ID and client ID length. */
 #define FIXED_BYTES 14
 
 typedef struct {
@@ -52,10 +52,10 @@ typedef struct {
 
 typedef struct {
   int fd;
-  char head[HEAD_BYTES]; /* start of the frame that is coming in */
+  char head[HEAD_BYTES]; /* first bytes of the incoming frame */
   uint32_t head_length;
   int64_t left;          /* remaining bytes of that frame, or -1 if its size is not known yet */
-  int first, waiting;    /* responses that are not sent yet, in a ring */
+  int first, waiting;    /* head and length of the ring of unsent responses */
   uint32_t offset;       /* bytes of the first response already sent */
   uint32_t copy;         /* count of sent responses, which selects the next copy */
   uint32_t number[MAX_WAITING];

@@ -1,7 +1,4 @@
-/**
- * Requests for features that Millrace does not have, or has switched off, get the responses of an Apache Kafka that has
- * them switched off.
- */
+/** For unsupported or disabled features, Millrace responds like an Apache Kafka broker that has them disabled. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey, apiRow } from '#engine/protocol/api-table.ts';

@@ -1,4 +1,4 @@
-/** Requests about ACLs and quotas, in an order in which later ones see the effects of earlier ones. */
+/** ACL and quota requests. The order matters, because later requests see the effects of earlier ones. */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import type { DifferentialCase } from './differential-cases.ts';
@@ -64,7 +64,7 @@ const creations: readonly object[] = [
   { ...rule, host: '*', resourceName: '*' },
 ];
 
-/** Hosts of ACLs: addresses, networks, and spellings that are not quite networks (KIP-1276). */
+/** ACL hosts: addresses, CIDR ranges and malformed ranges (KIP-1276). */
 const hosts: readonly string[] = [
   ...['', '*', '::1', 'any host', '10.0.0.0/8', '10.0.0.1/32', '0.0.0.0/0', '10.0.0.1/33', '10.0.0.1/100'],
   ...['10.0.0.1/-1', '10.0.0.1/08', '10.0.0.1/', '10.0.0.1/8/9', '10.0.0/8', '256.0.0.1/99', '010.0.0.1/8', 'a/b'],

@@ -1,5 +1,5 @@
-// Aiven's plugin is not on Maven Central. MILLRACE_AIVEN_CLASSPATH names its jars and those of Kafka that it needs.
-// Without it, the comparisons are skipped; test/golden/aiven.test.ts always checks objects that the plugin wrote.
+// Aiven's plugin is not on Maven Central. Set MILLRACE_AIVEN_CLASSPATH to its jars and their Kafka dependencies, or the
+// comparisons are skipped. test/golden/aiven.test.ts always checks objects that the plugin wrote.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
@@ -31,7 +31,7 @@ async function roundTrip(cases: readonly [Keys, Sample][]): Promise<void> {
   }
 }
 
-test("Aiven's layout in a directory", async (t) => {
+test("Aiven's layout round-trips in a directory", async (t) => {
   const samples = [bareSegment('a', 70), bareSegment('b', 1000), sampleSegment('c', 3000), sampleSegment('d', 54_321)];
   const cases = Object.values(aivenVariants).flatMap((keys) =>
     samples.map((sample): [Keys, Sample] => [{ ...aivenDirectoryKeys(tempDirFor(t)), ...keys }, sample]),
@@ -39,7 +39,7 @@ test("Aiven's layout in a directory", async (t) => {
   await check(t, cases);
 });
 
-test("Aiven's layout in S3", async (t) => {
+test("Aiven's layout round-trips in S3", async (t) => {
   const server = await startS3Server(t);
   if (server === null) return;
   t.after(() => server.stop());

@@ -1,4 +1,4 @@
-/** The rejections in the audit logs of Apache Kafka and of Millrace, as texts like `DESCRIBE TOPIC orders`. */
+/** Parses the denials in Apache Kafka's and Millrace's audit logs into strings like `DESCRIBE TOPIC orders`. */
 import { readFileSync } from 'node:fs';
 
 /** Parses Apache Kafka's output, in which `javaFlags` enables the logging of denials. */

@@ -1,4 +1,4 @@
-/** Backups of several brokers whose leaders change, of tiered storage in a real S3 server, and of Apache Kafka. */
+/** Tests backups during leader changes, with tiered storage on a real S3 server, and from Apache Kafka. */
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
@@ -56,7 +56,7 @@ test('a backup continues when the leader dies, and drops records that an unclean
   const second = await backups.create();
   assert.equal(labelsIn(await backups.read(second)), 'a'.repeat(200) + 'b'.repeat(100));
 
-  // Node 1 lacks all that came after its death, and becomes leader while a backup reads from node 2.
+  // Node 1 lacks the records produced since it was killed, and becomes leader while a backup reads from node 2.
   await fill(client, 'loose', 200, 'c');
   const third = await backups.createWhile(async () => {
     await cluster.node(2).kill();

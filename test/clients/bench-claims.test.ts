@@ -1,4 +1,4 @@
-/** The benchmark of published claims in a small form: two claims, and only Millrace. */
+/** A scaled-down benchmark of the published claims, with two claims and only Millrace. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -12,7 +12,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const main = resolve(import.meta.dirname, '../../bench/claims/main.ts');
 const claims = (...args: string[]) => runCommand(process.execPath, [main, ...args]);
 
-/** Runs a claim once, briefly and cold. */
+/** Runs one short measurement of a claim, without a warm-up. */
 async function briefly(t: TestContext, claim: string) {
   const directory = tempDirFor(t);
   const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));

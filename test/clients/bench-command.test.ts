@@ -126,7 +126,7 @@ test('a workload file runs at its rate, and each subscription reads every record
   assert.ok(verified!.records % 3 === 0 && (isOverloaded || Math.abs(verified!.records - 3000) <= 3));
 });
 
-test('a round ends at the limit on disk use', async () => {
+test('a round ends at the disk usage limit', async () => {
   const [produced] = (await reportOf(`produce -s ${server} ${brief} --seconds 600 --max-disk 4MB`)).measurements;
   // A round may use half of the limit, and its last request may exceed that by 1 MB.
   assert.ok(produced.verified!.records < 3100, `${produced.verified!.records} records of 1 kB`);
@@ -155,14 +155,14 @@ longTest('two generators with one start time run their rounds together, and thei
   assert.ok(Math.abs(total.verified!.records - 6000) <= 4, `${total.verified!.records} records`);
 });
 
-test('the consumers find a batch that is missing and one that is stored twice', async (t) => {
+test('the consumers detect a missing batch and a duplicate batch', async (t) => {
   const { topics, bootstrap, properties } = await targetFor(t);
   const topic = topics.newName();
   await topics.create([{ name: topic, partitions: 1, replicas: 1, configs: {} }], signal);
   const [partition] = await topics.open([topic], signal);
   const workload = { ...defaultWorkload, isIdempotent: false, producers: 1, batchBytes: 5200 };
   const times = { durationMs: 600_000, leadInMs: 0, graceMs: 0, lossTimeoutMs: 0 };
-  // The consumer starts behind the first batch of five records.
+  // The consumer starts after the first batch of five records.
   const partitions = [{ ...partition, startOffset: partition.startOffset + 5 }];
   await generator.prepare({
     ...times,
@@ -185,7 +185,7 @@ test('the consumers find a batch that is missing and one that is stored twice', 
   assert.deepEqual({ lost, duplicates }, { lost: 5, duplicates: 5 });
 });
 
-/** Runs a round at 1,000 records/s, and the fault once the first record has been acknowledged. */
+/** Runs a round at 1,000 records/s, and injects the fault once the first record has been acknowledged. */
 async function roundWith(t: TestContext, fault: () => Promise<void>) {
   const target = await targetFor(t);
   const topic = target.topics.newName();

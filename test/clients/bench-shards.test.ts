@@ -1,4 +1,4 @@
-/** The shards bench end to end, as small as it can be. */
+/** A minimal end-to-end run of the shards benchmark. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Commands and tools on a Millrace broker and an Apache Kafka broker, which all files share. The order matters, because
- * the first three files assert which topics and groups exist.
+ * Runs commands and tools against one shared pair of Millrace and Apache Kafka brokers. The import order matters,
+ * because the first three files assert which topics and groups exist.
  */
 import './beside-apache/api-versions.ts';
 import './beside-apache/admin-tools.ts';

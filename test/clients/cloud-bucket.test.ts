@@ -1,4 +1,4 @@
-/** A broker and backups in MinIO, with the credentials of a task role from a mock, and with encryption. */
+/** Tests tiered storage and encrypted backups in MinIO, with task role credentials from a mock. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ test('a broker tiers with a task role, and an encrypted backup within its tier i
   await using client = await connect({ bootstrap });
   await using producer = client.producer();
   await client.admin.createTopic({ name: 'orders', partitions: 1, configs: tieredAtOnce });
-  // Together they need several chunks of the encryption.
+  // These values span several encryption chunks.
   const values = Array.from({ length: 20 }, () => randomBytes(10_000).toString('hex'));
   await Promise.all(values.map((value) => producer.send({ topic: 'orders', value })));
   const topic = new TieredTopic(client, 'orders', aws.home);

@@ -1,4 +1,4 @@
-/** The scripts in bin/ for topics, configs and partitions, as users run them: processes, pipes and waiting. */
+/** Runs the topic, config and partition scripts in bin/ as real processes, including pipes and timeouts. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ test('topics are created, described and altered, and a closed output pipe ends t
   assert.equal(described.stdout.split('\n').length, 3002);
   assert.match(described.stdout, /\n\tTopic: wide\tPartition: 2999\tLeader: 1\tReplicas: 1\tIsr: 1\tElr: \t.*\n$/);
   const script = join(import.meta.dirname, '../../bin/kafka-topics.sh');
-  // A pipe holds less than the command prints. `$0` is the script.
+  // The output exceeds the pipe buffer. `$0` is the script.
   const pipe = `"$0" "$@" | head -1`;
   const first = await runCommand('/bin/sh', ['-c', pipe, script, ...server, '--describe', '--topic', 'wide']);
   assert.equal(first.stderr, '');

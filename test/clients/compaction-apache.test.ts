@@ -73,7 +73,7 @@ test('DumpLogSegments reads cleaned segments: every codec, transactions, tombsto
   assert.ok(control.size > 0, 'markers are left');
   await dump(directory, '.index', '--index-sanity-check');
   await dump(directory, '.index', '--verify-index-only');
-  // Its full verification uses record timestamps, and ignores those that empty batches retain.
+  // The tool's full verification uses record timestamps, and ignores the timestamps of empty batches.
   await dump(directory, '.timeindex', '--index-sanity-check');
 });
 

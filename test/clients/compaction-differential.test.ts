@@ -1,4 +1,4 @@
-/** One log, cleaned here and by Apache Kafka's own cleaner. */
+/** Compacts the same log with Millrace's and Apache Kafka's cleaners, and compares the results. */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -74,7 +74,7 @@ function cleanedOffset(root: string): number {
   return found;
 }
 
-/** A directory of a node with one topic, whose log `fill` has written. */
+/** Creates a log directory with one topic, whose log is written by `fill`. */
 async function filledRoot(t: TestContext, fill: (log: PartitionLog, clock: ManualClock) => Promise<void>) {
   const root = join(tempDirFor(t), 'data');
   const node = await startMillrace({ directory: root, properties: { 'log.cleaner.enable': 'false' } }, t);
@@ -95,7 +95,7 @@ async function filledRoot(t: TestContext, fill: (log: PartitionLog, clock: Manua
   return root;
 }
 
-/** What a model writes: transactions, tombstones, every codec. */
+/** Fills the log from the model, with transactions, tombstones and every codec. */
 async function fillFromModel(log: PartitionLog, clock: ManualClock): Promise<void> {
   const model = new CompactionModel(new SeededRandom(seed), 120);
   for (let batches = 0; batches < 900; batches++) {
@@ -109,7 +109,7 @@ async function fillFromModel(log: PartitionLog, clock: ManualClock): Promise<voi
   await model.endTransactions(log);
 }
 
-/** Cleans the log here, and a copy of it with Apache Kafka. Returns the batches that each leaves. */
+/** Cleans the log with Millrace, and a copy with Apache Kafka. Returns the remaining batches of each. */
 async function cleanedByBoth(t: TestContext, ours: string): Promise<{ ours: Uint8Array[]; apache: Uint8Array[] }> {
   const theirs = join(tempDirFor(t), 'data');
   cpSync(ours, theirs, { recursive: true });
@@ -135,7 +135,7 @@ async function cleanedByBoth(t: TestContext, ours: string): Promise<{ ours: Uint
 
 function assertSame(ours: readonly Uint8Array[], apache: readonly Uint8Array[]): void {
   const kept = new Set(apache.map((batch) => batchBaseOffset(batch, 0)));
-  // Each of our segments ends with its last batch, even if no record is left in it.
+  // Millrace keeps the last batch of each segment, even if the batch is empty.
   const isOursAlone = (batch: Uint8Array): boolean =>
     batchRecordCount(batch, 0) === 0 && !kept.has(batchBaseOffset(batch, 0));
   assert.deepEqual(ours.filter((batch) => !isOursAlone(batch)).map(describe), apache.map(describe));

@@ -1,4 +1,4 @@
-/** Confluent's JavaScript client of schema registries. It comes with 280 packages. */
+/** Tests Confluent's JavaScript schema registry client, which installs 280 packages. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startBroker } from '../../embed/index.ts';

@@ -1,4 +1,4 @@
-/** An operator's work in the console, in a real browser behind a proxy. The tests share a cluster, in this order. */
+/** Tests console operations in a real browser behind a proxy. The tests share a cluster and must run in order. */
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ const ended = (page: Page, name: string) => page.getByRole('heading', { name: `L
 const partitionsOf = async (topic: string) =>
   (await client.admin.allTopics()).find(({ name }) => name === topic)!.partitions;
 
-/** Every broker has replayed what the controller has decided so far. */
+/** Waits until every broker has caught up with the metadata log. */
 const settled = () => informed(nodes.map(({ place }) => place.port));
 
 async function createOn(name: string, ...replicas: readonly number[][]): Promise<void> {

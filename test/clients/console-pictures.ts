@@ -1,5 +1,5 @@
 /**
- * Takes the pictures of the console in docs/pictures, from a small cluster with made-up orders:
+ * Takes the console screenshots in docs/pictures, using a small cluster with sample orders:
  *
  *     node test/clients/console-pictures.ts
  */
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
     const options = { baseURL: `http://127.0.0.1:${gateway.ports[0]}`, viewport: { width: 1200, height: 760 } };
     const page = await browser!.newPage(options);
     mkdirSync(folder, { recursive: true });
-    // First, so that its charts end with the load.
+    // Capture the history page first, so that its charts end when the load does.
     await page.setViewportSize({ width: 1200, height: 1180 });
     await take(page, 'history', 'topics/orders/history');
     await page.setViewportSize(options.viewport);
@@ -67,14 +67,14 @@ async function take(page: Page, name: string, place: string, prepare?: () => Pro
   await page.locator('main .card').first().waitFor();
   await prepare?.();
   await page.mouse.move(0, 0);
-  // Charts and numbers that arrive later.
+  // Wait for charts and numbers that load later.
   await page.waitForTimeout(1500);
   const session = await page.context().newCDPSession(page);
   const { data } = await session.send('Page.captureScreenshot', { format: 'webp', quality: 80 });
   writeFileSync(join(folder, `${name}.webp`), Buffer.from(data, 'base64'));
 }
 
-/** Orders come in waves, one group lags, and a node is away for a while. */
+/** Produces orders in waves, while one group lags and one node is temporarily down. */
 async function load(cluster: Cluster, client: Client): Promise<void> {
   const ended = new AbortController();
   const groups = [read(client, 'billing', 500, ended.signal), read(client, 'analytics', 30, ended.signal)];

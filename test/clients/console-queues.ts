@@ -64,7 +64,7 @@ async function seeShareGroup({ page, broker, markup, respond, picture }: Tour, c
   await page.locator('#lag', { hasText: /^0$/ }).waitFor();
 }
 
-/** An ordinary consumer fails at a record, and again at its only retry. */
+/** An ordinary consumer fails to process a record, and fails again on its only retry. */
 async function failInRetries({ broker, markup }: Tour, client: Client): Promise<void> {
   await using producer = client.producer();
   for (const topic of ['jobs', 'jobs.retry']) {

@@ -90,7 +90,7 @@ test('a record comes with its bytes and its Protobuf message, so that it can be 
   assert.equal(Buffer.from(original.value.bytes, 'base64').subarray(5).toString('hex'), '02020807');
 });
 
-test('the proxy refuses a value that does not fit its JSON Schema', async () => {
+test('the proxy rejects a value that does not match its JSON Schema', async () => {
   const write = (data: unknown) =>
     ask(`${v3}/topics/again/records`, { key: { type: 'JSONSCHEMA', schema: '{"type":"string"}', data } });
   assert.equal((await write('two')).error_code, 200);

@@ -36,7 +36,7 @@ test('the console manages topics, records, groups, schemas and users, starting f
     page.on('pageerror', (error) => problems.push(String(error)));
     page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
     page.on('dialog', (dialog) => problems.push(`a dialog of the browser: ${dialog.message()}`));
-    // The console starts a moment after the broker. Each failed navigation of a browser disturbs the next one.
+    // The console starts shortly after the broker. Wait for it, because a failed navigation disrupts the next one.
     await untilResponds(root);
     await page.goto('/');
     await page.getByText('all healthy').waitFor();
@@ -60,7 +60,7 @@ test('the console manages topics, records, groups, schemas and users, starting f
     await changePermissions(page);
     await changeQuotas(page);
     await workWithQueues({ page, broker, respond, picture, markup });
-    // The rejections that the steps above have caused.
+    // Ignore the 4xx responses that the steps above provoked.
     assert.deepEqual(
       problems.filter((each) => !each.includes('status of 4')),
       [],
@@ -113,7 +113,7 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
   const rows = page.locator('tbody tr');
   await write(markup);
   await rows.getByText(markup, { exact: true }).waitFor();
-  // Numbers that JavaScript cannot hold, and a header.
+  // The record has a header, and numbers that JavaScript cannot represent exactly.
   const order = '{"id":9007199254740993,"price":1.0}';
   await writing.getByRole('button', { name: 'Add a header' }).click();
   await writing.getByLabel('Header').fill('trace');
@@ -147,7 +147,7 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
   await showFromTime(page);
 }
 
-/** A part that is not edited keeps its bytes, and an internal topic offers no changes. */
+/** Checks that unedited parts of a record keep their bytes, and that internal topics are read-only. */
 async function writeAgain(page: Page, broker: Broker): Promise<void> {
   const key = '{"id": 2970,\r\n "a": 1}';
   await broker.produce('orders', [{ key, value: 'before', partition: 1 }]);
@@ -166,7 +166,7 @@ async function writeAgain(page: Page, broker: Broker): Promise<void> {
   assert.equal(await page.getByRole('button', { name: 'Delete this topic' }).count(), 0);
 }
 
-/** The page shows no compatibility level while it has none. */
+/** Checks that the page shows no compatibility level if loading it fails. */
 async function failToLoadLevel(page: Page): Promise<void> {
   await page.request.post('/subjects/levels/versions', { data: { schema: '"int"' } });
   await page.route('**/config/**', (route) => route.fulfill({ status: 403, json: { message: 'No level today.' } }), {
@@ -177,7 +177,7 @@ async function failToLoadLevel(page: Page): Promise<void> {
   assert.equal(await page.getByLabel('Compatibility of new versions').inputValue(), '');
 }
 
-/** The page's times are in the browser's zone, both those that it shows and those that are typed. */
+/** Checks that displayed and entered times both use the browser's time zone. */
 async function showFromTime(page: Page): Promise<void> {
   const rows = page.locator('tbody tr');
   await page.getByLabel('Filter').fill('');
@@ -229,7 +229,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await page.getByRole('link', { name: 'billing' }).click();
   const form = page.locator('form');
   await form.getByLabel('Topic').fill('payments');
-  // The page loads the group again meanwhile.
+  // Wait for the page to refresh the group.
   await page.waitForResponse((response) => response.url().includes('/console/api/group?'));
   assert.equal(await form.getByLabel('Topic').inputValue(), 'payments');
   await form.getByLabel('Partition').fill('99');
@@ -270,7 +270,7 @@ async function followRecord(page: Page): Promise<void> {
   const found = page.locator('tbody tr');
   await found.nth(1).waitFor();
   await found.first().getByText('value.id').waitFor();
-  // The group has read the first one, and not yet the one that was written again.
+  // The group has consumed the original record, but not yet the copy.
   await found.first().getByRole('link', { name: 'billing' }).waitFor();
   await found.first().locator('td').last().locator('time').waitFor();
   await found.last().getByText('not yet').waitFor();

@@ -1,4 +1,4 @@
-/** Scenarios of requests for groups of the consumer protocol (KIP-848). Each is sent to a node from its beginning. */
+/** Request scenarios for consumer protocol groups (KIP-848). Each runs in full against one node. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -46,7 +46,7 @@ export class Member {
     return response as ConsumerGroupHeartbeatResponse;
   }
 
-  /** Reports these partitions as its own, by topic name. */
+  /** Reports the member's owned partitions, keyed by topic name. */
   async owns(label: string, partitions: Readonly<Record<string, readonly number[]>>): Promise<void> {
     const topicPartitions = Object.entries(partitions).map(([name, list]) => {
       return { topicId: this.node.topicId(name), partitions: list };
@@ -117,7 +117,7 @@ async function alone(node: Listener): Promise<void> {
   await node.say('its offsets', apiKey.OffsetFetch, 9, fetchOf(group));
 }
 
-/** Commits and fetches with the epochs of members. */
+/** Commits and fetches offsets with member epochs. */
 async function offsets(node: Listener, group: string, { id: memberId, epoch }: Member): Promise<void> {
   const commit = (label: string, version: number, more: object): Promise<unknown> =>
     node.say(label, apiKey.OffsetCommit, version, commitOf(group, more));
@@ -203,7 +203,7 @@ async function instances(node: Listener): Promise<void> {
   await described(node, group);
 }
 
-/** Requests that are invalid in themselves. */
+/** Requests that are invalid regardless of the group's state. */
 async function faults(node: Listener): Promise<void> {
   const good = {
     groupId: 'consumer faults',
@@ -234,7 +234,7 @@ async function faults(node: Listener): Promise<void> {
   await node.say('several described', apiKey.ConsumerGroupDescribe, 1, { groupIds: ['x', '', 'x', good.groupId] });
 }
 
-/** A group to which a tool has committed offsets, and an empty one, change to the consumer protocol. */
+/** An offsets-only group and an empty group are converted to the consumer protocol. */
 async function successors(node: Listener): Promise<void> {
   const group = 'consumer successor';
   await node.say('offsets of a tool', apiKey.OffsetCommit, 9, commitOf(group, {}));
@@ -248,7 +248,7 @@ async function successors(node: Listener): Promise<void> {
   await one.leave();
 }
 
-/** A member that sends nothing more. */
+/** A member stops sending heartbeats. */
 async function silence(node: Listener): Promise<void> {
   const group = 'consumer silence';
   const [one, two] = ['a', 'b'].map((id) => new Member(node, group, id)) as [Member, Member];
@@ -364,7 +364,7 @@ export class ClassicMember {
   }
 }
 
-/** An assignment in version 0, as leaders write it. */
+/** Encodes a version 0 assignment, as a group leader would. */
 export function assignment(topic: string, partitions: readonly number[]): Uint8Array {
   const writer = new Writer();
   writer.int16(0);

@@ -1,7 +1,4 @@
-/**
- * More scenarios for groups of the consumer protocol: with delays, regular expressions, transactions or a second
- * protocol.
- */
+/** More consumer protocol scenarios: delays, regular expressions, transactions and mixed protocols. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ConsumerGroupDescribeResponse } from '#engine/protocol/generated/consumer-group-describe-response.js';
@@ -41,7 +38,7 @@ async function pauses(node: Listener): Promise<void> {
   for (const member of [one, three]) await member.leave();
 }
 
-/** Waits until the group has this epoch, which follows when its members' topics have been looked up. */
+/** Waits for this group epoch, which is reached once the members' subscriptions have been resolved. */
 async function untilEpoch(node: Listener, groupId: string, epoch: number): Promise<void> {
   for (;;) {
     const request = { groupIds: [groupId], includeAuthorizedOperations: false };
@@ -75,7 +72,7 @@ async function patterns(node: Listener): Promise<void> {
   await one.leave();
 }
 
-/** Commits in a transaction, with the epochs of members. */
+/** Commits offsets in a transaction, with member epochs. */
 async function transactions(node: Listener): Promise<void> {
   const group = 'consumer transactions';
   const one = new Member(node, group, 'one');

@@ -51,7 +51,7 @@ async function produce(topic: string, prefix: string, count = 40): Promise<void>
   await producer.close();
 }
 
-/** The output lines of a program that reads until it is stopped. */
+/** Collects the output lines of a consumer process that runs until it is stopped. */
 function linesOf(t: TestContext, command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
   dieWithUs(child);
@@ -101,7 +101,7 @@ test("Java's consumer: a regular expression also finds new topics, and an invali
   assert.ok(records.every((line) => line.startsWith('java-')));
 });
 
-test('@platformatic/kafka: members come and go, and every record is read', async () => {
+test('@platformatic/kafka: every record is consumed while members join and leave', async () => {
   await client.admin.createTopic({ name: 'plt', partitions: 4 });
   await produce('plt', 'a');
   const got = new Set<string>();
@@ -137,7 +137,7 @@ test('@platformatic/kafka: members come and go, and every record is read', async
   }
 });
 
-test("a group's own configuration takes effect at once", async (t) => {
+test('a group-level config takes effect immediately', async (t) => {
   await client.admin.createTopic({ name: 'configured', partitions: 1 });
   const member = await ConsumerMember.join(client, { group: 'configured', memberId: 'm', topics: ['configured'] });
   t.after(() => member.stop());

@@ -33,7 +33,7 @@ function start(t: TestContext, script: string, variables: Readonly<Record<string
 
 testContainerStarts(start);
 
-test('without /healthz the health check tries the listener, and says what it has found', async (t) => {
+test('without /healthz, the health check probes the listener and reports the result', async (t) => {
   const { image, env: ofImage } = makeImage();
   const [port] = await freePorts(1);
   const listeners = { KAFKA_LISTENERS: `PLAINTEXT://127.0.0.1:${port}`, KAFKA_MILLRACE_HTTP_LISTENERS: '' };

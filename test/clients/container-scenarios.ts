@@ -5,7 +5,7 @@ import { metadata } from '../support/clients/calls.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import type { StartedProgram } from './shipped/started-program.ts';
 
-/** Runs a script for Bash in a new container that has this machine's network. */
+/** Runs a Bash script in a new container on the host network. */
 export type StartContainer = (t: TestContext, script: string, env: Readonly<Record<string, string>>) => StartedProgram;
 
 /** The variables that all the scripts set, with host ports instead of the container's. */
@@ -32,7 +32,7 @@ async function variables() {
   return { port: port!, advertised: `PLAINTEXT://localhost:${port},BROKER://localhost:${brokerPort}`, common, kraft };
 }
 
-/** Waits for the line, asks the node for its cluster's id, and stops it. */
+/** Waits for the expected log line, fetches the cluster ID, and stops the node. */
 async function clusterIdFrom(container: StartedProgram, expected: RegExp, port: number): Promise<string | null> {
   await container.prints(expected);
   const { clusterId, brokers } = await metadata(port);
@@ -45,9 +45,9 @@ async function clusterIdFrom(container: StartedProgram, expected: RegExp, port: 
   return clusterId;
 }
 
-/** @param canStart false if it has skipped the test. */
+/** @param canStart returns false if it has skipped the test. */
 export function testContainerStarts(start: StartContainer, canStart: (t: TestContext) => boolean = () => true): void {
-  test('started as apache/kafka by Testcontainers for Java and .NET', async (t) => {
+  test('the image starts as apache/kafka under Testcontainers for Java and .NET', async (t) => {
     if (!canStart(t)) return;
     const { port, advertised, common, kraft } = await variables();
     const script = `#!/bin/bash\nexport KAFKA_ADVERTISED_LISTENERS=${advertised},\n/etc/kafka/docker/run \n`;
@@ -57,7 +57,7 @@ export function testContainerStarts(start: StartContainer, canStart: (t: TestCon
     assert.equal(await clusterIdFrom(start(t, script, environment), expected, port), clusterId);
   });
 
-  test('started as cp-kafka by Testcontainers for Go, which formats the node itself', async (t) => {
+  test('the image starts as cp-kafka under Testcontainers for Go, which formats the node itself', async (t) => {
     if (!canStart(t)) return;
     const { port, advertised, common, kraft } = await variables();
     const script = `#!/bin/bash
@@ -72,7 +72,7 @@ echo '' > /etc/confluent/docker/ensure
     assert.match((await clusterIdFrom(start(t, script, { ...common, ...kraft }), expected, port)) ?? '', /^[\w-]{22}$/);
   });
 
-  test('started as cp-kafka with a ZooKeeper by Testcontainers for Python', async (t) => {
+  test('the image starts as cp-kafka with ZooKeeper under Testcontainers for Python', async (t) => {
     if (!canStart(t)) return;
     const { port, advertised, common } = await variables();
     const script = `

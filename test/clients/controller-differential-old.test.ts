@@ -60,7 +60,7 @@ const upgrade = async (scenario: ControllerScenario): Promise<void> => {
 
 for (const [title, scenario] of Object.entries({ ...controllerScenarios, 'a cluster is upgraded': upgrade })) {
   if (leftOut.includes(title)) continue;
-  test(`at metadata.version 3.9 a controller does what Apache Kafka's does: ${title}`, async (t) => {
+  test(`at metadata.version 3.9 the controller matches Apache Kafka's: ${title}`, async (t) => {
     if (!requireApacheKafka(t) || node === undefined) return;
     const theirs = await runScenario(scenario, apache);
     const ours = await runScenario(scenario, { ...node.place, logDirectory: node.running.directory });

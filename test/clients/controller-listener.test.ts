@@ -135,7 +135,7 @@ test("every API of the controller's listener responds to requests with empty arr
   const topics = [{ name: 'sparse', numPartitions: 1, replicationFactor: 1 }];
   const created = await ask<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
   const { clusterId } = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
-  // Handlers look at these fields before they come to the arrays.
+  // Handlers validate these fields before they read the arrays.
   const usual = {
     clusterId,
     leaderEpoch: 1,
@@ -184,7 +184,7 @@ test('a connection with an incomplete frame is closed after the idle timeout', a
   assert.ok(performance.now() - startedMs >= idleMs * 0.9);
 });
 
-test("a node whose controller's port is taken is refused with one line", async () => {
+test('a node exits with a one-line error if its controller port is in use', async () => {
   const [port, controllerPort] = await freePorts(2);
   const squatter = createServer();
   await new Promise<void>((resolve) => squatter.listen(controllerPort, '127.0.0.1', resolve));

@@ -1,4 +1,6 @@
-/** `millrace dlq` and the console's routes with ACLs, forged letters, recreated topics and notes of an older release. */
+/**
+ * Tests `millrace dlq` and the console routes with ACLs, forged dead letters, recreated topics and old replay notes.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -63,7 +65,7 @@ async function recreate(name: string, configs = {}): Promise<void> {
   await create(name, configs);
 }
 
-/** A topic, a share group of the same name, and its dead-letter topic. */
+/** Creates a topic, a share group of the same name, and its dead-letter topic. */
 async function createQueue(name: string, { copies = true, configs = {} } = {}): Promise<void> {
   await create(name, configs);
   await create(`dlq.${name}`, takesLetters);
@@ -78,7 +80,7 @@ async function createQueue(name: string, { copies = true, configs = {} } = {}): 
 const startGroup = (group: string, topic = group, by: Client = client) =>
   setShareGroupOffsets(by, group, [{ topic, partition: 0, offset: 0 }]);
 
-/** The group rejects its next record, after `value` was produced. */
+/** Produces `value`, if given, and has the group reject its next record. */
 async function reject(name: string, value?: string, timestampMs = Date.now()): Promise<void> {
   const before = (await recordsIn(`dlq.${name}`)).length;
   if (value !== undefined) await producer.send({ topic: name, value, timestampMs });
@@ -95,7 +97,7 @@ interface Claim {
   readonly retryPlace?: string;
 }
 
-/** A letter that a producer writes, with the headers of a broker. */
+/** Produces a dead letter with the headers that a broker would write. */
 function writeLetter(to: string, { topic, group, offset = 0, retryPlace }: Claim, value: string | Uint8Array | null) {
   const headers = Object.entries({ topic, partition: 0, offset, group }).map(([name, text]) => {
     return { key: `__dlq.errors.${name}`, value: String(text) };

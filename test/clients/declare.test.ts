@@ -53,7 +53,7 @@ function apply(text: string, flags: readonly string[] = [], input = '') {
   return runOurs(run, ['apply', join(home, 'cluster.yaml'), ...flags, ...common], input);
 }
 
-/** The lines that name a change. */
+/** Applies the file, and returns the output lines that report a change. */
 async function applied(text: string, ...flags: string[]): Promise<string[]> {
   const { code, stdout, stderr } = await apply(text, flags);
   assert.equal(code, 0, stderr);
@@ -195,7 +195,7 @@ test('irreversible changes are listed first, and a single replica needs confirma
   );
 });
 
-test('a change of replication needs the lease, and leaves a cordoned broker out', async () => {
+test('a replication change requires the lease, and skips a cordoned broker', async () => {
   await using client = await connect({ bootstrap: cluster.bootstrap(1), authenticate: ownAuthentication('PLAIN') });
   const cordon = (value: string) => applied(`brokers: {3: {configs: {cordoned.log.dirs: "${value}"}}}`);
   await client.admin.createTopic({ name: 'narrow', partitions: 1, replicationFactor: 1 });
@@ -223,7 +223,7 @@ test('files that may be incomplete need confirmation before pruning', async () =
   assert.match(await exported(), /narrow/);
 });
 
-test('a refused config is named with its line, secrets are not printed, and likely mistakes get a note', async () => {
+test('a rejected config is reported with its line, secrets are hidden, and likely mistakes get a note', async () => {
   process.env.NO_NUMBER = 'hunter2';
   const listener = 'listener.name.plaintext.plain.sasl.jaas.config';
   const cases: [string, RegExp][] = [

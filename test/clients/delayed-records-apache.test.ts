@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 
 const [ours, apache] = [1, 2];
 
-test('an Apache Kafka follower has identical bytes, and in the long run also after log recovery', async (t) => {
+test('an Apache Kafka follower has identical bytes, even after log recovery (long runs only)', async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [{ id: ours }, { id: apache, of: 'apache', roles: 'broker' }] as const;
   const cluster = await TestCluster.start(members, t);
@@ -46,7 +46,7 @@ test('an Apache Kafka follower has identical bytes, and in the long run also aft
   };
   await sendAndCompare();
   if (!isLongRun) return;
-  // Its recovery checks every batch.
+  // Apache Kafka's log recovery validates every batch.
   await cluster.node(apache).kill();
   await cluster.node(apache).start();
   await sendAndCompare();

@@ -55,7 +55,7 @@ async function valuesIn(topic: string, partition = 0): Promise<(string | null)[]
   return (await Array.fromAsync(readStored(client, { topic, partition }))).map(({ value }) => textOf(value));
 }
 
-/** A letter as a share group writes it. */
+/** Produces a dead letter in the format of a share group. */
 function sendLetter(topic: string, source: string, offset: number, value: string | null, group = 'workers') {
   const said = { topic: source, partition: 0, offset, group, 'delivery.count': 5, message: `bad\u001b[2J ${offset}` };
   const headers = Object.entries(said).map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: String(text) }));
@@ -76,7 +76,7 @@ test('share group dead letters are listed, shown, replayed once and purged, with
   await sendLetter('dlq.jobs', 'jobs', 0, 'a');
   await sendLetter('dlq.jobs', 'jobs', 1, null);
   await sendLetter('dlq.jobs', 'jobs', 2, null);
-  // The broker has written this one twice.
+  // Simulate a dead letter that the broker wrote twice.
   await sendLetter('dlq.jobs', 'jobs', 2, null);
   await sendLetter('dlq.jobs', 'jobs', 3, 'd', 'others');
   await client.admin.deleteRecords([{ topic: 'jobs', partition: 0, offset: 2 }]);
@@ -144,13 +144,13 @@ test('kcat sends delays in compressed batches, skips many hidden batches, and co
     runKcat(['-b', node.bootstrap, '-P', '-t', 'kcat', ...flags], { input });
   const refused = await send('bad\n', '-H', 'millrace.deliver-after=soon');
   assert.match(refused.stderr, /Delivery failed.*validate record/);
-  // Too large to be inflated on the shard.
+  // This record is too large to be decompressed on the shard.
   const large = `${'x'.repeat(2 ** 20)}\n`;
   await send(large, '-z', 'gzip', '-X', 'message.max.bytes=2000000', '-H', `millrace.deliver-after=${hourMs}`);
   await send('soon\n'.repeat(3), '-z', 'zstd', '-H', 'millrace.deliver-after=50');
   await until(async () => (await endOf('kcat')) === 7);
   for (let count = 0; count < 20; count++) await producer.send({ topic: 'kcat', value: 'x', headers: afterMs(hourMs) });
-  // One batch in each response. After ten responses without a record librdkafka would call the next one too large.
+  // Fetch one batch per response. After ten empty responses, librdkafka would report the next record as too large.
   const small = ['-X', 'max.partition.fetch.bytes=1', '-X', 'check.crcs=true', '-X', 'auto.offset.reset=earliest'];
   const read = await runKcat(['-b', node.bootstrap, ...small, '-e', '-q', '-f', '%o %s\n', '-G', 'of-kcat', 'kcat']);
   assert.deepEqual([read.code, read.stderr, read.stdout], [0, '', '4 soon\n5 soon\n6 soon\n']);

@@ -1,6 +1,6 @@
 /**
- * The same requests to Apache Kafka and to a node of ours, both with the same topics and records: their responses agree
- * in every field, apart from ids, ports, paths, times and the wording about refused records.
+ * Sends the same requests to Apache Kafka and Millrace, which hold the same topics and records. The responses must
+ * match in every field except IDs, ports, paths, times and the error messages for rejected records.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -32,7 +32,7 @@ const properties = {
 
 const brokersFor = useBothBrokers(properties, populate);
 
-/** Topics a (3 partitions, records in 0 and 1) and b (2 partitions, compacted). */
+/** Creates topics a (3 partitions, records in 0 and 1) and b (2 partitions, compacted). */
 async function populate(port: number, logDirectory: string): Promise<ComparedNode> {
   const client = await TestConnection.connect(port);
   const topics = [
@@ -107,7 +107,7 @@ for (const [name, cases] of byApi) {
   });
 }
 
-/** Steps of one fetch session; the id that the broker gave stands in for `<session>`. */
+/** The steps of one fetch session. `<session>` is replaced by the session ID that the broker assigned. */
 const sessionSteps: readonly { readonly version?: number; readonly sessionEpoch: number; readonly more?: object }[] = [
   { sessionEpoch: 0, more: { topics: [{ topic: 'b', partitions: [0, 1].map(fetched) }] } },
   { sessionEpoch: 2 },
@@ -197,7 +197,7 @@ const fetchLimits: readonly { order: number[]; ofEach: number; maxBytes: number;
   { order: [0, 1], ofEach: 100_000, maxBytes: 10, minBytes: 100_000 },
 ];
 
-/** How many whole batches there are; Apache Kafka may send half of one after them. */
+/** Counts complete batches, because Apache Kafka may append a partial one. */
 function countBatches(records: Uint8Array | null): number {
   let count = 0;
   for (let at = 0; records !== null && at + batchHeaderBytes <= records.length; count++) {

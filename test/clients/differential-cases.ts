@@ -322,7 +322,7 @@ const deleteCases = [
       ],
     },
   ]),
-  // The start lies within a batch.
+  // The log start offset is in the middle of a batch.
   ...[0n, 1_003n, 1_005n, 1_006n, 1_009n, 1_010n, 2_000n, -2n, -3n, -4n].map((time) =>
     listOffsets(`time ${time} after a deletion`, [{ name: 'a', partitions: [at(0, time)] }]),
   ),

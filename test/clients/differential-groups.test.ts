@@ -57,7 +57,9 @@ const brokersFor = useBothBrokers(properties, async (port, logDirectory) => ({
   topicIds: await populate(port),
 }));
 
-/** Topics a and b with three partitions each; returns their ids when they have leaders and groups are served. */
+/**
+ * Creates topics a and b with three partitions each. Returns their IDs once the leaders and the coordinator are ready.
+ */
 async function populate(port: number): Promise<Map<string, string>> {
   const client = await TestConnection.connect(port);
   const ids = await createOrderedTopics(client);
@@ -148,7 +150,7 @@ async function dump(tools: ApacheTools, directory: string, ids: ReadonlyMap<stri
   return inOneOrder(lines.map(withSortedLists));
 }
 
-/** Names of the topics with this hash, if they are on one broker with a rack. */
+/** Returns the names of the topics that yield this hash, assuming a single broker with a rack. */
 function hashedTopics(hash: bigint, ids: ReadonlyMap<string, string>): string {
   const find = (name: string): GroupTopic => {
     const racks = [rack];

@@ -25,7 +25,7 @@ before(async () => {
   await node.format(oldest);
   const { port, controllerPort } = places[1]!;
   const options = {
-    // A configured voter, or kraft.version would be 1 from the start.
+    // Use a static voter, because kraft.version would otherwise start at 1.
     properties: { ...properties, 'controller.quorum.voters': `1@127.0.0.1:${controllerPort}` },
     without: ['controller.quorum.bootstrap.servers'],
     ports: [port, controllerPort] as const,
@@ -74,7 +74,7 @@ const others = features.map(({ name, maxLevel }) => ({
 }));
 const t = { topic: 't', leaderEpoch: 0 };
 
-/** In this order: each begins at the levels where the one before it ended. */
+/** The order matters, because each scenario starts at the feature levels that the previous one left. */
 const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerScenario) => Promise<void>>> = {
   'from every metadata.version to those before it': async (levels) => {
     for (const level of metadataLevels.filter((each) => each < latestMetadataVersion)) {

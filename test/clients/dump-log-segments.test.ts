@@ -39,7 +39,7 @@ test('DumpLogSegments reads segments, indexes and producer snapshots', async (t)
     await produce(node, 'mixed', 3000, `compression.type=${codec}`, 'batch.size=8192');
   }
   await produce(node, 'mixed', 3000, 'enable.idempotence=false', 'acks=1');
-  // While the node is running, and after it has closed its files.
+  // This check runs while the node is up, and again after it has closed its files.
   const check = async (): Promise<number> => {
     const batches = await dump(node, 'mixed-0', '.log', '--deep-iteration');
     const offsets = [...batches.matchAll(/^\| offset: (\d+) /gm)].map(([, offset]) => Number(offset));

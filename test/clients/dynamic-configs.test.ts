@@ -1,4 +1,4 @@
-/** What ConfigCommand changes takes effect at once, without a restart. */
+/** Changes made with ConfigCommand take effect immediately, without a restart. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ function batch(valueBytes: number, timestampMs = Date.now()): Uint8Array {
   return new BatchBuilder().append(timestampMs, null, new Uint8Array(valueBytes)).build(checksum);
 }
 
-test('message.max.bytes of a broker, of the cluster and of a topic', async (t) => {
+test('message.max.bytes can be changed per broker, cluster-wide and per topic', async (t) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({}, t);
   const client = await connect(t, node);
@@ -53,7 +53,7 @@ test('message.max.bytes of a broker, of the cluster and of a topic', async (t) =
   assert.equal(await produced('a'), 0);
   await alter(node, 'brokers', '1', '--delete-config', 'message.max.bytes');
   assert.equal(await produced('b'), messageTooLarge);
-  // Kept over a restart.
+  // The config survives a restart.
   await node.stop();
   await node.restart();
   const again = await connect(t, node);
@@ -63,7 +63,7 @@ test('message.max.bytes of a broker, of the cluster and of a topic', async (t) =
   await node.stop();
 });
 
-test('log.retention.ms of the cluster removes old segments', async (t) => {
+test('a cluster-wide log.retention.ms deletes old segments', async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = { 'log.retention.check.interval.ms': '200', 'log.segment.bytes': '1048576' };
   const node = await startMillrace({ properties }, t);
@@ -90,7 +90,7 @@ test('log.retention.ms of the cluster removes old segments', async (t) => {
   await node.stop();
 });
 
-test('segment.bytes and compression.type of a topic', async (t) => {
+test("a topic's segment.bytes and compression.type can be changed dynamically", async (t) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({}, t);
   const client = await connect(t, node);

@@ -1,4 +1,4 @@
-/** Nodes of `startBroker` and `startCluster` end with the process that started them, and leave nothing. */
+/** Nodes from `startBroker` and `startCluster` exit with their parent process, and leave nothing behind. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -43,7 +43,7 @@ const ways = [
   { way: 'wait', title: 'SIGKILL of its process group', status: null },
 ] as const;
 
-test('nothing is left after a block with `using`', async () => {
+test('nothing is left behind after a `using` block', async () => {
   let pid: number;
   {
     using broker = await startBroker();

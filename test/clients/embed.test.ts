@@ -72,7 +72,7 @@ test('a group becomes stable once its members have joined', async () => {
   await assert.rejects(broker.groupIsStable('billing', { timeoutMs: 50 }), /after 50 ms group billing is Empty/);
 });
 
-test('a broker keeps its port and records over a stop, a crash and a start', async () => {
+test('a broker keeps its port and records across a stop, a crash and a restart', async () => {
   await using broker = await startBroker({ topics: ['orders'] });
   const { address, node } = broker;
   await broker.produce('orders', ['a']);
@@ -125,7 +125,7 @@ test("a controller's port is reserved once chosen, so that no broker can get it"
   }
 });
 
-test('invalid options are rejected by name', async () => {
+test('errors for invalid options name the option', async () => {
   const refused = (options: Parameters<typeof startBroker>[0], sentence: RegExp) =>
     assert.rejects(startBroker({ logLevel: 'silent', ...options }), sentence);
   await refused(

@@ -45,7 +45,7 @@ before(async () => {
 });
 
 for (const { name, result, flags } of runners) {
-  test(`the example ${name}`, async (t) => {
+  test(`the example ${name} passes`, async (t) => {
     const source = join(examples, name);
     const { dependencies, devDependencies } = manifestOf(source);
     const { millrace, ...others } = { ...dependencies, ...devDependencies };

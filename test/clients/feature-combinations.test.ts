@@ -75,14 +75,14 @@ writeFileSync(
   }),
 );
 
-/** The model: the keys that a consumer must get from each partition, once each, and the number that still wait. */
+/** The model: the keys that must be consumed exactly once from each partition, and the number still delayed. */
 const expected = new Map(
   names.flatMap((topic) => partitions.map((partition) => [`${topic}-${partition}`, [] as string[]])),
 );
 let waitingCount = 0;
 let keyCount = 0;
 
-/** A record that is due soon, one that stays waiting if `holds`, and for a retry topic one that has had its pause. */
+/** Returns a record that is due soon, one that stays delayed if `holds`, and for a retry topic one past its backoff. */
 function recordsFor(topic: string, partition: number, isCommitted: boolean, holds: boolean): SampleRecord[] {
   const record = (more: Partial<SampleRecord>, seenIn: string | null): SampleRecord => {
     const key = `k${keyCount++}`;
@@ -101,7 +101,7 @@ async function write(rounds: number, holds = false): Promise<void> {
   await Promise.all(
     sources.flatMap((topic) =>
       partitions.map(async (partition) => {
-        // Idempotent, because leaders move meanwhile.
+        // Produce idempotently, because leaders move during the test.
         const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
         const identity = await eventually(async () => {
           const { errorCode: code, producerId, producerEpoch } = await client.call(apiKey.InitProducerId, request);
@@ -159,7 +159,7 @@ async function assertAsModelled(): Promise<void> {
   await until(async () => (await total('millrace_delayed_records')) === waitingCount, `${waitingCount} records wait`);
 }
 
-test('declared topics delay, retry, tier and compact records, also those of transactions, and then sleep', async () => {
+test('declared topics delay, retry, tier and compact records, including transactional ones, and then sleep', async () => {
   await millrace.run(`apply ${file}`);
   await write(12);
   for (const topic of sources) for (const isCommitted of [true, false]) await writeTransaction(topic, isCommitted);

@@ -70,7 +70,7 @@ test('a slow reader gets its whole response even if the segments are deleted mea
 test('a slow reader gets the original records even if the segments are compacted meanwhile', onLinux, async (t) => {
   const properties = { ...oneShard, 'log.cleaner.backoff.ms': '200' };
   const node = await startMillrace({ properties }, t);
-  // Nothing is cleaned before the reader has asked.
+  // Hold off compaction until the reader has sent its fetch.
   const configs = { ...riverSegments, 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '600000000' };
   await createTopic(node.port, river, riverPartitions, { configs: configs });
   const producer = await fillRiver(t, node.port);

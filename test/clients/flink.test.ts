@@ -1,4 +1,4 @@
-/** Flink's exactly-once sink with a failure in between. Its jars have 150 MB. */
+/** Tests Flink's exactly-once sink across a job failure. Flink's jars take 150 MB. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

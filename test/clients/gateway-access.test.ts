@@ -66,7 +66,7 @@ async function ask(who: string | null, path: string, method = 'GET', body?: unkn
   return [response.status, text === '' ? null : JSON.parse(text)];
 }
 
-/** The page itself, its description, and what clients ask before they authenticate. */
+/** The console page, the API description, and the routes that clients call before they authenticate. */
 const publicRoutes = [
   '/',
   '/assets/{file}',
@@ -172,7 +172,7 @@ async function loginByProvider(): Promise<string> {
   return cookieOf(done);
 }
 
-test('a browser logs in at the OpenID provider, and only editors may change something', async () => {
+test('a browser logs in at the OpenID provider, and only editors can make changes', async () => {
   const asked = await fetch(`${root}/topics`, { headers: { 'sec-fetch-site': 'same-origin' } });
   assert.match(asked.headers.get('www-authenticate') ?? '', /^Bearer/, 'the console goes to the provider');
   const userOf = async (cookie: string) => (await fetch(`${root}/console/api/user`, { headers: { cookie } })).json();

@@ -1,4 +1,4 @@
-/** The gateway acts with the rights of each caller, from the caller's address, and for as long as the caller has them. */
+/** The gateway acts with each caller's current permissions and address. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -91,14 +91,14 @@ async function asAdmin(path: string, asked: Asked = {}): Promise<string> {
   return text;
 }
 
-// Nothing waits for the HTTP port: it is open when the node says that it serves.
+// There is no need to wait for the HTTP port, which is open by the time the node reports that it is serving.
 const v3 = `/v3/clusters/${JSON.parse(await asAdmin('/v3/clusters')).data[0].cluster_id}`;
 const write = (topic: string, data: string) =>
   asAdmin(`${v3}/topics/${topic}/records`, { body: { value: { type: 'STRING', data } } });
 const addUser = (name: string) =>
   asAdmin('/console/api/users', { method: 'PUT', body: { name, password: 'secret', mechanism: 'SCRAM-SHA-512' } });
 
-/** `rule` is `ALLOW READ TOPIC orders`, and perhaps a host. */
+/** `rule` has the form `ALLOW READ TOPIC orders`, optionally followed by a host. */
 function aclOf(user: string, rule: string): object {
   const [permission, operation, resource_type, resource_name, host = '*'] = rule.split(' ');
   return {
@@ -185,7 +185,7 @@ async function createConsumer(authorization: string, group: string, topic: strin
   return consumer;
 }
 
-test('a REST consumer belongs to its user, also after its first token has expired', async () => {
+test('a REST consumer belongs to its user even after the first token has expired', async () => {
   const bearer = async (subject: string, lifetimeSeconds = 3600) =>
     `Bearer ${await provider.token({ subject, lifetimeSeconds })}`;
   const body = { name: 'renewed', 'auto.offset.reset': 'earliest' };
@@ -298,7 +298,7 @@ test('the audit log shows a denied write as denied, and shortens long paths', as
   assert.ok((await lineWith('/topics/long')).length < 1000);
 });
 
-/** The gateway's last response in a login. No redirect is followed but those to the test's own provider. */
+/** Returns the gateway's last response in a login. Only redirects to the test's own provider are followed. */
 async function login(next: string): Promise<Response> {
   const sent = await fetch(`${root}/log-in?${new URLSearchParams({ next })}`, { redirect: 'manual' });
   const back = await fetch(sent.headers.get('location')!, { redirect: 'manual' });

@@ -1,4 +1,4 @@
-/** Groups of librdkafka, kafkajs and @platformatic/kafka consumers: members come and go, and everything is read. */
+/** Tests librdkafka, kafkajs and @platformatic/kafka consumer groups whose members join and leave. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -36,7 +36,7 @@ async function produce(t: TestContext, node: Millrace, topic: string, sent: read
   await producer.send({ topic, messages });
 }
 
-test('kafkajs: members of a group come and go, and every record is read', async (t) => {
+test('kafkajs: every record is consumed while members join and leave', async (t) => {
   const node = await startMillrace({ properties }, t);
   const kafka = kafkaOf(node);
   const got = new Set<string>();
@@ -144,7 +144,7 @@ test('kcat: static members and cooperative rebalances', async (t) => {
   assert.equal((await stateOf(node, 'g')).members, 2);
 });
 
-test('@platformatic/kafka: members of a group come and go, and every record is read', async (t) => {
+test('@platformatic/kafka: every record is consumed while members join and leave', async (t) => {
   const node = await startMillrace({ properties }, t);
   await produce(t, node, 'all', values(200, 'a'));
   const got = new Set<string>();
@@ -193,7 +193,7 @@ interface Member {
   kill(): void;
 }
 
-/** A kcat in the group g, until it is killed. */
+/** Runs kcat as a member of group g until it is killed. */
 function member(t: TestContext, node: Millrace, name: string, ...args: string[]): Member {
   const times = ['session.timeout.ms=10000', 'heartbeat.interval.ms=500', 'auto.commit.interval.ms=100'];
   const settings = ['auto.offset.reset=earliest', ...times];

@@ -66,7 +66,7 @@ const topicsOf = (partition: number, offset: bigint) => [
   },
 ];
 
-/** Commits an offset in a transaction, and ends that, or leaves it open. */
+/** Commits an offset in a transaction, and then ends the transaction or leaves it open. */
 async function transact(node: Listener, id: string, partition: number, offset: bigint, end: boolean | 'open') {
   const groupId = 'transacted';
   const request = { transactionalId: id, transactionTimeoutMs: 600_000 };
@@ -87,7 +87,7 @@ async function stability(node: Listener, partitionIndexes: readonly number[]): P
   return fetched.groups[0]!.topics[0]!.partitions.map((one) => one.errorCode);
 }
 
-/** Offsets of every group, until none of the partitions is being loaded. */
+/** Fetches the offsets of every group, retrying while the coordinator is loading. */
 async function offsetsOf(node: Listener): Promise<Record<string, string[]>> {
   for (;;) {
     const asked = ['orders', 'members', 'transacted', 'ours'].map((groupId) => ({ groupId, topics: null }));
@@ -171,7 +171,7 @@ async function share(node: Listener, members: readonly Consumer[]): Promise<Desc
   }
 }
 
-/** The group is unchanged, and its members continue in their epochs. */
+/** Checks that the group is unchanged, and that its members keep their epochs. */
 async function areStillConsumers(node: Listener, members: readonly Consumer[], group: DescribedGroup): Promise<void> {
   assert.deepEqual(await share(node, members), group);
   assert.ok(members.every(({ memberEpoch }) => memberEpoch === group.groupEpoch));

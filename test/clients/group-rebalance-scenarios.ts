@@ -99,7 +99,7 @@ function without(message: object): object {
   return rest;
 }
 
-/** An instance restarts while the others join, while they wait for assignments, and with other protocols. */
+/** A static member restarts during the join phase, during the sync phase, and with different protocols. */
 export async function instancesInRebalance(node: Listener): Promise<void> {
   const group = 'rebalanced';
   const more = { groupInstanceId: 'i', protocols: protocols('range', 'sticky') };

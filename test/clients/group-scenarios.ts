@@ -82,7 +82,7 @@ async function badBeginnings(node: Listener, group: string): Promise<void> {
   await node.say('an empty group id at leave', apiKey.LeaveGroup, 5, { groupId: '', members: [{ memberId: 'x' }] });
 }
 
-/** From the first generation to its assignment. */
+/** Requests between the first generation's join and its assignment. */
 async function assigned(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   await states(node, group);
   await node.say(
@@ -118,7 +118,7 @@ async function assigned(node: Listener, group: string, { memberId, generationId 
   await states(node, group);
 }
 
-/** A member of a stable group. */
+/** Requests from a member of a stable group. */
 async function served(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   await node.say('heartbeat', apiKey.Heartbeat, 4, { groupId: group, generationId, memberId });
   await node.say('heartbeat of another generation', apiKey.Heartbeat, 4, { groupId: group, generationId: 9, memberId });
@@ -274,7 +274,7 @@ async function committed(
   });
 }
 
-/** Members with an instance id: replaced without a rebalance, fenced, removed by their instance. */
+/** Static members are replaced without a rebalance, fenced, and removed by instance ID. */
 async function instances(node: Listener): Promise<void> {
   const group = 'instances';
   const one = (await node.ask(apiKey.JoinGroup, 9, joining(group, { groupInstanceId: 'i' }))) as JoinGroupResponse;

@@ -1,7 +1,4 @@
-/**
- * Scenarios of groups of the consumer protocol in which partitions change hands while a member leaves, returns or
- * commits.
- */
+/** Consumer protocol scenarios in which partitions are reassigned while a member leaves, rejoins or commits. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { commitOf, type Listener } from '../support/apache/group-listener.ts';
@@ -55,7 +52,7 @@ async function restarted(node: Listener): Promise<void> {
   await two.leave();
 }
 
-/** A member of the classic protocol commits with the generation before its newest one (KIP-1251). */
+/** A classic protocol member commits with its previous generation (KIP-1251). */
 async function lateCommits(node: Listener): Promise<void> {
   const group = 'commits across a rebalance';
   const classic = new ClassicMember(node, group);

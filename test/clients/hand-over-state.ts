@@ -14,7 +14,7 @@ export interface HandOverState {
   readonly configs: string;
   readonly earliest: string;
   readonly latest: string;
-  /** By partition: all that a consumer reads. */
+  /** The records that a consumer reads, by partition. */
   readonly records: ReadonlyMap<string, readonly object[]>;
   readonly producers: ReadonlyMap<string, readonly object[]>;
 }

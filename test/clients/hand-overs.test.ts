@@ -1,6 +1,6 @@
 /**
- * One data directory, handed over again and again between Apache Kafka and a node of ours, after clean stops and after
- * kill -9: everything is the same for tools and clients, and each knows the other's idempotent producers.
+ * Passes one data directory back and forth between Apache Kafka and Millrace, after clean shutdowns and kill -9. Tools
+ * and clients must see the same state, and idempotent producer state must carry over.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -96,7 +96,7 @@ class Scenario {
     await tools.output(tool.configs, args);
   }
 
-  /** Topics with and without configurations, compressed and idempotent batches, deleted records, brokers' configs. */
+  /** Sets up topics with and without configs, compressed and idempotent batches, deleted records and broker configs. */
   async begin(node: Served): Promise<void> {
     const client = await this.meet(node);
     await client.createTopic('plain', 3, { configs: { 'retention.ms': '777000000' } });

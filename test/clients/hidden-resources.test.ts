@@ -85,7 +85,7 @@ test('a list is complete with a wildcard ACL, unless a DENY makes an exception',
   }
 });
 
-test('commands report hidden resources, and stop no broker that hidden partitions need', async () => {
+test('commands report hidden resources, and do not stop a broker that hidden partitions depend on', async () => {
   for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
     assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);

@@ -118,13 +118,13 @@ test("our kafka-cluster, kafka-features and kafka-metadata-quorum print the same
     [/MaxFollowerLag: +\d+/g, 'MaxFollowerLag: N'],
     [/MaxFollowerLagTimeMs: +-?\d+/g, 'MaxFollowerLagTimeMs: N'],
     [/Epoch: \d+$/gm, 'Epoch: N'],
-    // End offset, lag and times of a row.
+    // Masks a row's end offset, lag and timestamps.
     [/(?<=^\d +\t\S{22}\t).*(?=\t(Leader|Follower)\b)/gm, 'N'],
-    // The text of an exception, and then the exception with its text.
+    // Drops an error message that the exception on the next line repeats.
     [/^(.+)\n(?=org\.apache\.kafka\.\S+: \1$)/gm, ''],
   ];
-  // Voters tell a new leader their versions after a fetch time-out. Until then kraft.version is a second reason to
-  // refuse release 4.1, and which reason is named depends on the order of the features.
+  // Voters report their versions to a new leader after a fetch timeout. Until then, kraft.version is a second reason to
+  // reject release 4.1, and the reported reason depends on the order of the features.
   const trial = `${brokers} upgrade --feature kraft.version=1 --dry-run`.split(' ');
   await eventually(async () => (await runOurs(features, trial)).code === 0 || null, 'the versions of the voters');
   await compareCommands(tools, [...lines, ...more], { replace });

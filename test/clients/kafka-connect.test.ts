@@ -58,7 +58,7 @@ async function startWorker(t: TestContext, classpath: string, debezium: string, 
     'config.storage.topic': 'connect-configs',
     'offset.storage.topic': 'connect-offsets',
     'offset.storage.partitions': '3',
-    // The brokers' default: the second cluster, which gets MirrorMaker's offsets, has one broker.
+    // Use the broker default, because the second cluster, which stores MirrorMaker's offsets, has only one broker.
     'offset.storage.replication.factor': '-1',
     'status.storage.topic': 'connect-status',
     'exactly.once.source.support': 'enabled',
@@ -157,7 +157,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
     await postgres.sql(`insert into orders (item) select 'Käse' from generate_series(1, ${count})`);
     rowCount += count;
   };
-  // These come from Debezium's snapshot, and all later ones from the write-ahead log.
+  // These rows come from Debezium's snapshot, and all later rows from the write-ahead log.
   await insert(1000);
 
   const file = join(tempDirFor(t), 'orders.txt');
@@ -191,7 +191,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
   };
   await keepInserting('rows flow');
 
-  // Each broker leads a partition of the topic, of the offsets and of the transactions.
+  // Each broker leads a partition of the data topic, the offsets topic and the transaction state topic.
   for (let round = 0; round < byLength(1, 3); round++) {
     const node = nodes[round % 3]!;
     await Promise.all([insert(2000), node.kill()]);

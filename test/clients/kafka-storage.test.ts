@@ -48,7 +48,7 @@ interface Scenario {
   readonly calls: readonly string[];
 }
 
-/** Calls one after the other on the same directories; `-c FILE` is put after those of `info` and `format`. */
+/** Each scenario's calls run in order on the same directories. `-c FILE` is added to `info` and `format`. */
 const scenarios: Readonly<Record<string, Scenario>> = {
   'alone, and again': {
     calls: [
@@ -141,7 +141,7 @@ function comparable({ stdout, stderr }: Ran, home: string): string[] {
   ];
 }
 
-/** Without checkpoints: for an older release each tool writes its own, see metadata-log-apache.test.ts. */
+/** Excludes checkpoints, which differ between the tools for older releases. See metadata-log-apache.test.ts. */
 function filesIn(home: string): string[] {
   const names = readdirSync(home, { recursive: true }).map(String).sort();
   return names.filter((name) => !/^(server\.properties|log)$|__cluster_metadata-0|\.checkpoint$/.test(name));
@@ -190,7 +190,7 @@ const formats: Readonly<Record<string, readonly string[]>> = {
   'initial controllers': ['--initial-controllers', `1@127.0.0.1:29093:${directoryId}`],
 };
 
-/** The properties file with which a directory is formatted; the node that starts on it listens on ports of its own. */
+/** Writes a properties file for formatting only. The node that later uses the directory has its own ports. */
 function nodeFile(t: TestContext): { readonly file: string; readonly data: string } {
   const home = tempDirFor(t);
   const data = join(home, 'data');

@@ -25,7 +25,7 @@ const artifacts = [
 const lines = 600;
 const words = ['one', 'two', 'three'];
 
-/** One instance of the application, with its directory of state. */
+/** One instance of the application, with its state directory. */
 class WordCount {
   output = '';
   private readonly t: TestContext;
@@ -153,7 +153,7 @@ test('in a streams group a store warms up on a second instance, and words are co
   for (const child of running) child.kill('SIGKILL');
 });
 
-/** The last count of each word that is committed. */
+/** Returns the last committed count of each word. */
 async function countsIn(client: Client): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
   const ends = await client.admin.offsets(

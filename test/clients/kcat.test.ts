@@ -1,4 +1,4 @@
-/** kcat, which is librdkafka, against a node of ours. */
+/** Tests kcat (librdkafka) against a Millrace node. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

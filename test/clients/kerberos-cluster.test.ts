@@ -15,7 +15,7 @@ import { ClusterNode, freePlaces, type Place, startAll } from '../support/nodes/
 import { Kdc, kerberosClient, requireKdc } from '../support/nodes/kdc.ts';
 import { eventually, until, waitTimeoutMs } from '../support/nodes/until.ts';
 
-/** Users, each with one operation on the cluster. A node that has the last ACL has them all. */
+/** Each user is allowed one cluster operation. Once a node has applied the last ACL, it has all of them. */
 const clusterOperations = { 'cluster-action': 9, 'alter-configs': 11, 'describe-configs': 10 };
 
 const settingsOf = (kdc: Kdc, name: string) => clientSettings(new Map(Object.entries(kerberosClient(kdc.jaas(name)))));
@@ -70,7 +70,7 @@ test('a mixed cluster replicates through re-authentication, ticket expiry and a 
   const kdc = await Kdc.start();
   t.after(() => kdc.stop());
   for (const name of ['kafka/localhost', 'alice', ...Object.keys(clusterOperations)]) kdc.add(name);
-  // Only our nodes read KAFKA_OPTS here, so only their tickets are short.
+  // Only Millrace nodes read KAFKA_OPTS here, so only their tickets are short-lived.
   process.env.KAFKA_OPTS = `-Djava.security.krb5.conf=${kdc.writeKrb5Conf('short.conf', '3s')}`;
   process.env.MILLRACE_LOG_LEVEL = 'debug';
   const places = await freePlaces(2);
@@ -102,7 +102,7 @@ test('a mixed cluster replicates through re-authentication, ticket expiry and a 
     }, 'all replicas are in sync');
   };
   await replicate();
-  await t.test('loggers need the same ACLs', () => compareLoggerAcls(kdc, client, places));
+  await t.test('loggers require the same ACLs as in Apache Kafka', () => compareLoggerAcls(kdc, client, places));
   await until(() => count('has re-authenticated') > 0);
 
   // Our follower's connection to Apache Kafka is always in use, so it needs a new ticket when its session ends.

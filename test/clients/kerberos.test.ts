@@ -1,4 +1,4 @@
-/** GSSAPI against MIT's KDC: clients of all kinds, the gateway, and what goes wrong with Kerberos. */
+/** Tests GSSAPI against MIT's KDC, with various clients, the gateway, and common Kerberos failures. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -366,7 +366,7 @@ suite('failures', () => {
     const cache = kdc.kinit('admin');
     await doctor(cached(cache), 0);
     const bytes = readFileSync(cache);
-    // The header of a ticket cache holds the seconds that its client adds to the clock.
+    // The ticket cache header stores the client's clock offset in seconds.
     bytes.writeInt32BE(600, 8);
     writeFileSync(cache, bytes);
     assert.match(await doctor(cached(cache), 1), /GSSAPI: the clock skew is too great.*\n.*NTP/);

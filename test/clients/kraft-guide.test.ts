@@ -1,7 +1,7 @@
 /**
- * Three nodes set up by hand, as guides to Apache Kafka in KRaft mode describe it: config/kraft/server.properties with
- * `controller.quorum.voters`, format, `-daemon`, and then the commands that such guides show. All of it is done with our
- * commands, and the commands once more with Apache's.
+ * Sets up three nodes manually, following typical KRaft guides: edit `controller.quorum.voters` in
+ * config/kraft/server.properties, format, and start with `-daemon`. The guides' commands then run with both our tools
+ * and Apache Kafka's.
  */
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -16,12 +16,12 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-/** No other test's nodes have these ids, or a stop by id would stop them too. */
+/** These node IDs are unique to this test, so that stopping by ID cannot affect other tests. */
 const firstNodeId = 74_201;
 
 interface Host {
   readonly nodeId: number;
-  /** Has bin/ and config/, as an unpacked download. */
+  /** Contains bin/ and config/, like an unpacked distribution. */
   readonly home: string;
   readonly address: string;
   readonly controller: string;
@@ -42,7 +42,7 @@ async function makeHosts(t: TestContext): Promise<Host[]> {
   return hosts;
 }
 
-/** The lines that guides have people change in config/kraft/server.properties. */
+/** Makes the edits to config/kraft/server.properties that the guides call for. */
 function editProperties({ nodeId, home, address, controller }: Host, hosts: readonly Host[]): void {
   const file = join(home, 'config/kraft/server.properties');
   const changes: Readonly<Record<string, string>> = {
@@ -70,7 +70,7 @@ async function type(host: Host, line: string, tools = join(root, 'bin')): Promis
   return stdout;
 }
 
-/** Type=forking: the command ends with status 0 when the node runs, and leaves one process. */
+/** As systemd's Type=forking requires, the command exits with 0 once the node is up, and leaves one process. */
 async function startAll(hosts: readonly Host[]): Promise<void> {
   for (const host of hosts) {
     await type(host, 'ulimit -n 16384; bin/kafka-server-start.sh -daemon config/kraft/server.properties');
@@ -83,7 +83,7 @@ async function startAll(hosts: readonly Host[]): Promise<void> {
   }
 }
 
-/** What guides do with a cluster once it runs. */
+/** Runs the commands that the guides show for a running cluster. */
 async function useCluster([first, second, third]: readonly Host[], topic: string, tools: string): Promise<void> {
   const run = (line: string) => type(first!, line, tools);
   const created = await run(
@@ -131,7 +131,7 @@ test('three nodes are set up and used as the guides describe, and survive the lo
   );
   assert.deepEqual(read.trimEnd().split('\n').sort(), ['first event', 'without one']);
 
-  // The metadata can be read while a node runs, and when it does not.
+  // The metadata log can be read whether or not the node is running.
   const log = 'kraft-combined-logs/__cluster_metadata-0/00000000000000000000.log';
   const shell = '$TOOLS/kafka-metadata-shell.sh --snapshot';
   const dump = `$TOOLS/kafka-dump-log.sh --cluster-metadata-decoder --skip-record-metadata --files ${log}`;

@@ -15,7 +15,7 @@ const partitions = 6;
 test('a produce of many megabytes to partitions of all threads is appended and read', async (t) => {
   const node = await startMillrace({ properties: { 'message.max.bytes': '60000000', 'num.io.threads': '3' } }, t);
   const expected: number[] = [];
-  // Several connections: they are served by different threads.
+  // Use several connections, so that different threads serve them.
   for (let connection = 0; connection < 4; connection++) {
     const client = await TestConnection.connect(node.port);
     t.after(() => client.close());

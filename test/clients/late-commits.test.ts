@@ -20,7 +20,7 @@ const follower = 3;
 const survivor = 4;
 const ids = Array.from({ length: 20 }, (_, index) => `group-${index}`);
 
-/** A paused follower stays in sync: it is neither fenced nor found to lag. */
+/** These timeouts keep a paused follower unfenced and in the ISR. */
 const properties = {
   'offsets.topic.replication.factor': '2',
   'offsets.commit.timeout.ms': '1000',
@@ -28,7 +28,7 @@ const properties = {
   'replica.lag.time.max.ms': '600000',
 };
 
-/** A group that the node coordinates, once it does. */
+/** Waits until the node coordinates one of the groups, and returns that group. */
 function groupOf(cluster: TestCluster): Promise<string> {
   return eventually(async () => {
     const request = { keyType: 0, coordinatorKeys: ids };

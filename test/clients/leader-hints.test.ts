@@ -204,8 +204,8 @@ test("Apache's producer and consumer go to a new leader without asking for metad
   t.after(() => removeTempDir(home));
   const nodes = await startQuorum(t, 3, { 'auto.leader.rebalance.enable': 'false' });
   const places = nodes.map(({ place }) => place);
-  // A client that reaches the new leader before that knows of its election is pointed to the old one, and backs off, as
-  // in any cluster. This happens occasionally on a busy machine.
+  // If the new leader has not yet learned of its election, it points the client to the old leader, and the client backs
+  // off. This can happen in any cluster, and occasionally does on a busy machine.
   let attempt = 1;
   while (!(await bothFinish(places, `moving-${attempt}`, home))) assert.ok(++attempt <= attempts, 'they did not go on');
 });

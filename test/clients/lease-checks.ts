@@ -13,7 +13,7 @@ export async function holding(bootstrap: string, work: (lease: Lease) => Promise
   await clusterLease(client, { holder: thisProcess('test'), waitMs: Infinity, signal, say: () => {} })(work);
 }
 
-/** Four commands that start at once get the lease one after the other, and leave no claim behind. */
+/** Checks that four concurrent commands get the lease one at a time, and leave no claim behind. */
 export async function assertExclusive(bootstrap: string): Promise<void> {
   const events: string[] = [];
   const work = async (lease: Lease): Promise<void> => {

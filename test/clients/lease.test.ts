@@ -1,4 +1,4 @@
-/** The lease on a real node. test/unit/operations/lease has its expiry and its races, on a simulated clock. */
+/** Tests the lease on a real node. test/unit/operations/lease covers expiry and races on a simulated clock. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,9 +13,9 @@ const cluster = await TestCluster.start([{ id: 1 }], { after });
 const bootstrap = cluster.bootstrap();
 const millrace = new MillraceHere(bootstrap);
 
-test('commands that start at once get the lease in turn', () => assertExclusive(bootstrap));
+test('concurrent commands get the lease one at a time', () => assertExclusive(bootstrap));
 
-test('status names the holder, and no node command begins while it holds the lease', async () => {
+test('status shows the lease holder, and no node command starts while the lease is held', async () => {
   await holding(bootstrap, async () => {
     assert.match(
       await millrace.run('status'),

@@ -34,12 +34,12 @@ class Terminal {
     await until(() => this.output.includes(words), words);
   }
 
-  /** Ctrl-C. */
+  /** Simulates Ctrl-C. */
   interrupt(): void {
     this.#child.kill('SIGINT');
   }
 
-  /** The window is closed. */
+  /** Simulates closing the terminal window. */
   close(): void {
     this.#child.kill('SIGHUP');
   }

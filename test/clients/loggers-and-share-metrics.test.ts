@@ -1,4 +1,4 @@
-/** What an operator sees of a node with several shards: log levels that change, and the activity of share groups. */
+/** Tests dynamic log levels and share group metrics on a node with several shards. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -35,7 +35,7 @@ const properties = {
 const node = await new Millrace({ properties, env: { MILLRACE_LOG_LEVEL: 'info' } }, ports, makeTempDir()).serving();
 after(() => node.kill());
 
-test('a level that is set through the controller reaches every shard, and only that logger and its children', async () => {
+test('a level set through the controller reaches every shard, and affects only that logger and its children', async () => {
   const configs = async (...args: string[]): Promise<string> => {
     const all = ['--bootstrap-controller', `127.0.0.1:${controllerPort}`, '--broker-logger', '1', ...args];
     const { code, stdout, stderr } = await runCommand(join(import.meta.dirname, '../../bin/kafka-configs.sh'), all);

@@ -60,7 +60,7 @@ for (const [release, level] of [
   ['newest', 33],
   ['previous', 30],
 ] as const) {
-  test(`formatting at level ${level} writes what the storage tool of that release writes`, async (t) => {
+  test(`formatting at level ${level} matches the storage tool of that release`, async (t) => {
     if (requireApacheKafka(t, release)) await compareFormats(t, release, level);
   });
 }

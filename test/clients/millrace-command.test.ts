@@ -118,7 +118,7 @@ test('a topic is copied losslessly through JSON', async () => {
   };
   const lines = await dump('first');
   assert.equal(lines.length, 5);
-  // As editors on Windows save it.
+  // Add a BOM and CRLF line endings, as Windows editors do.
   const saved = `\ufeff${lines.join('\r\n')}\r\n\r\n`;
   assert.equal((await millrace(['produce', 'second', '--json'], saved)).stderr, '5 records written\n');
   assert.deepEqual(await dump('second'), lines);
@@ -215,7 +215,7 @@ test('bin/millrace.js recognizes every command, and starts a node for any other 
   assert.match(noFile.stderr, /cannot read no-such\.properties/);
 });
 
-test('the completion for bash offers commands, then their options', async () => {
+test('Bash completion offers commands, then their options', async () => {
   const script = await output(['completion', 'bash']);
   const offered = (words: string, at: number): string => {
     const text = `${script}\nCOMP_WORDS=(${words}); COMP_CWORD=${at}; _millrace; echo "\${COMPREPLY[@]}"`;

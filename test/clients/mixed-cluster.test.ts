@@ -51,7 +51,7 @@ const pairs = [
 ] as const;
 
 for (const [controller, broker, release] of pairs) {
-  test(`a controller of ${controller} alone, with brokers of ${broker} and of both (${release} release)`, async (t) => {
+  test(`a dedicated ${controller} controller works with ${broker} and mixed brokers (${release} release)`, async (t) => {
     if (!peersAreThere(t, release)) return;
     const properties = { 'offsets.topic.replication.factor': '1' };
     const members: Member[] = [
@@ -66,7 +66,7 @@ for (const [controller, broker, release] of pairs) {
   });
 }
 
-/** With the newest release: ./mixed-nodes.test.ts */
+/** ./mixed-nodes.test.ts covers the newest release. */
 test('in a quorum with two nodes of the previous release, every broker serves before and after a controller failover', async (t) => {
   const release = 'previous';
   if (!peersAreThere(t, release)) return;

@@ -1,6 +1,6 @@
 /**
- * Transactions in a cluster of an Apache Kafka broker and a Millrace broker. The coordinator is on either side, and the
- * partitions are on both, with those that hold the groups' offsets.
+ * Tests transactions in a cluster with one Apache Kafka and one Millrace broker. Either may be the coordinator, and
+ * both lead data partitions and offsets partitions.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

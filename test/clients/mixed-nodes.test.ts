@@ -23,7 +23,7 @@ type Nodes = readonly ClusterNode[];
 const serversOf = (nodes: Nodes): string => nodes.map(({ place }) => `127.0.0.1:${place.port}`).join(',');
 const placesOf = (nodes: Nodes) => nodes.map(({ place }) => place);
 
-/** Leader and ISR of each partition, as one broker has them. */
+/** The leader and ISR of each partition, according to one broker. */
 async function described({
   place,
 }: ClusterNode): Promise<readonly { readonly leader: number; readonly isr: number }[]> {
@@ -179,7 +179,7 @@ async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
 const properties = {
   'broker.session.timeout.ms': '6000',
   'broker.heartbeat.interval.ms': '1000',
-  // Values are read in the order of their partitions' files: one segment each.
+  // Keep each partition in one segment, so that its values can be read from a single file.
   'log.segment.bytes': '104857600',
 };
 /** A node with these timeouts leaves elections to the others. */

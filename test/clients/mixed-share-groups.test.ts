@@ -1,4 +1,4 @@
-/** A share group in a cluster with a broker of each kind, whose coordinators change places. */
+/** Tests a share group whose coordinators move between an Apache Kafka and a Millrace broker. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -29,7 +29,7 @@ async function join(port: number, partitions: number): Promise<void> {
   }, `${partitions} partitions are assigned`);
 }
 
-/** Takes all records of a partition, and accepts a range of them. The others are released with the session. */
+/** Acquires all records of a partition, and accepts a range of them. The rest are released when the session closes. */
 async function accept(
   client: NodeClient,
   topicId: string,
@@ -120,7 +120,7 @@ test("each kind of broker uses the other's share coordinator, and takes over its
     await until(async () => (await client.produce(topicName, partition, { count: 10 })).errorCode === 0);
   }
 
-  // Ours coordinates the group, and Apache's broker its state.
+  // Millrace is the group coordinator, and Apache Kafka is the share coordinator.
   await until(async () => {
     const topics = [{ topicName, partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0n })) }];
     const response = await callOnce<AlterShareGroupOffsetsResponse>(ourPort, apiKey.AlterShareGroupOffsets, 0, {

@@ -32,7 +32,9 @@ async function place(client: Client, topic: string, replicas: readonly number[])
   }, `${topic} is on ${replicas}`);
 }
 
-/** Apache Kafka returns UNKNOWN_SERVER_ERROR until it has read the topic of the tier. Returns how often it did. */
+/**
+ * Apache Kafka returns UNKNOWN_SERVER_ERROR until it has read the remote log metadata topic. Returns the error count.
+ */
 async function readAfterStart(topic: TieredTopic, first: number): Promise<number> {
   let errors = 0;
   await until(async () => {
@@ -91,7 +93,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   await until(async () => (await client.admin.nodes()).length === 2);
   await client.admin.createTopic({ name: 'shared', partitions: 1, replicationFactor: 2, configs: tieredAtOnce });
   const topic = new TieredTopic(client, 'shared', store);
-  // A broker that gets the partition again has to begin from what the other has tiered.
+  // A broker that regains the partition must start from the segments that the other broker tiered.
   const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
   for (const replicas of turns.slice(0, byLength(3, turns.length))) {
     await place(client, 'shared', replicas);

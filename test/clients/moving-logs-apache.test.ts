@@ -60,7 +60,7 @@ async function errors(client: NodeClient, path: string): Promise<number[]> {
   ];
 }
 
-/** Partitions that were never used are listed all the same; returns in how many directories, and their sizes. */
+/** Unused partitions are still listed. Returns the number of directories that hold them, and their sizes. */
 async function listUnused(client: NodeClient): Promise<[directories: number, sizes: readonly bigint[]]> {
   await client.createTopic('unused', 4);
   return eventually(async () => {
@@ -85,7 +85,7 @@ async function startOurs(t: TestContext, properties: Record<string, string>): Pr
   return [node, await NodeClient.connect(node.port, t)];
 }
 
-test("invalid moves get Apache Kafka's errors, and a move that it began is finished here and stays readable there", async (t) => {
+test("invalid moves get Apache Kafka's errors, and Millrace finishes a move that Apache Kafka began and can still read", async (t) => {
   if (!requireApacheKafka(t)) return;
   const { directories, properties } = propertiesIn(t);
   const apache = await startApacheKafka({ properties });

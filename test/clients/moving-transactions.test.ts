@@ -1,4 +1,4 @@
-/** A data directory with transactions that are open, committed and aborted goes from Apache Kafka to Millrace and back. */
+/** Moves a data directory with open, committed and aborted transactions from Apache Kafka to Millrace and back. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -30,7 +30,7 @@ interface Identity {
   readonly producerEpoch: number;
 }
 
-/** Begins a transaction with one record, and an offset of the group that is named like the transactional id. */
+/** Begins a transaction with one record, and one offset for the group named after the transactional ID. */
 async function begin(client: Client, transactionalId: string, value: string, offset: number): Promise<Identity> {
   const coordinatorOf = { transaction: transactionalId };
   const init = { transactionalId, transactionTimeoutMs: 600_000 };

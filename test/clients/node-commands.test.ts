@@ -20,7 +20,7 @@ import { isLongRun, longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
-/** Stops and starts nodes when a shell command asks for it, and ends that command when it is done. */
+/** Simulates a supervisor. A shell command requests a node's stop or start, and exits once that is done. */
 function supervise(t: TestContext, cluster: TestCluster) {
   const folder = tempDirFor(t);
   const done: string[] = [];
@@ -126,7 +126,7 @@ test('under a supervisor, voters are restarted in turn, replaced, and removed wh
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
-  // The short form leaves the rolling restart to tutorial.test.ts.
+  // Short runs leave the rolling restart to tutorial.test.ts.
   if (isLongRun) {
     const active = (await describeMembers((key, request) => client.call(key, request))).find(
       ({ role }) => role === 'active',

@@ -5,10 +5,12 @@ import { join, resolve } from 'node:path';
 const cache = resolve(import.meta.dirname, '../../.cache');
 const own = `${process.versions.node.split('.')[0]}`;
 
-/** The releases of Node that the package is tried with. */
+/** The Node releases that the package is tested with. */
 export const nodeReleases = { 24: '24.21.0', 26: '26.10.0' } as const;
 
-/** The path of that Node: this process's own, or one that npm installs once into the cache of this checkout. */
+/**
+ * Returns the path of that Node release: the running executable, or a copy that npm installs into the checkout's cache.
+ */
 export function nodeRelease(major: keyof typeof nodeReleases): string {
   if (String(major) === own) return process.execPath;
   const name = `node-${process.platform}-${process.arch}`;

@@ -1,4 +1,4 @@
-/** Packages that are too large to be installed for every developer: npm brings them once, into a cache in the checkout. */
+/** Installs packages that are too large to be dev dependencies on demand, into a cache in the checkout. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

@@ -137,7 +137,7 @@ async function runCases(t: TestContext, bootstrap: string): Promise<void> {
   for (const [title, run] of Object.entries(cases)) await t.test(title, () => run(client));
 }
 
-describe('the client of this repository', () => {
+describe("Millrace's own client", () => {
   it('works with Millrace', async (t) => {
     const broker = await startMillrace({ properties: small }, t);
     await runCases(t, broker.bootstrap);

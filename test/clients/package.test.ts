@@ -145,7 +145,7 @@ describe('the npm tarball', () => {
     const apache = await startApacheKafka({ properties: { 'log.segment.delete.delay.ms': '0' } });
     t.after(() => apache.kill());
     const words = `bench --against ${apache.bootstrap} --seconds 0.1 --rounds 1 --warm-up 0 --max-disk 50MB --out run`;
-    // Not `run`: this process must keep reading Apache Kafka's output.
+    // `run` would block, but this process must keep reading Apache Kafka's output.
     const options = { cwd: directory, env: { PATH: env.PATH! } };
     const { code, stdout, stderr } = await runCommand('node_modules/.bin/millrace', words.split(' '), options);
     assert.equal(code, 0, stdout + stderr);
@@ -199,7 +199,7 @@ describe('the npm tarball', () => {
     assert.deepEqual([stdout + stderr, aws.signers[0]], ['nothing to show\n', 'role-of-container-task token']);
   });
 
-  test('says which Node it needs when an older one imports it', () => {
+  test('reports the required Node version when imported by an older one', () => {
     const { directory, env } = installedBy(process.execPath);
     const old = "Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.1.0' } });";
     writeFileSync(join(directory, 'old.mjs'), `${old}\nawait import('millrace');\n`);

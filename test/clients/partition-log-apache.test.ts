@@ -38,7 +38,7 @@ async function appendMarker(log: PartitionLog, kind: 'abort' | 'commit', produce
   await completed((done) => log.submit(done));
 }
 
-/** Segments with every kind of batch: plain, idempotent, of transactions that were aborted, committed and left open. */
+/** Writes plain and idempotent batches, and aborted, committed and open transactions. */
 async function fillLog(log: PartitionLog): Promise<void> {
   for (let i = 0; i < 60; i++) {
     const timestampMs = 1_700_000_000_000 + i * 1000;

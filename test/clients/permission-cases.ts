@@ -263,10 +263,10 @@ const ofTransactions: readonly DifferentialCase[] = [
   ...cases('ListTransactions', apiKey.ListTransactions, 0, 1, () => ({})),
 ];
 
-/** With `firstAcls`. */
+/** The cases that run with `firstAcls`. */
 export const firstCases: readonly DifferentialCase[] = [...ofTopics, ...ofGroups, ...ofShareGroups, ...ofTransactions];
 
-/** With `lastAcls` too. */
+/** The cases that run once `lastAcls` have been added. */
 export const lastCases: readonly DifferentialCase[] = [
   ...cases('Metadata with operations', apiKey.Metadata, 8, 10, () => ({
     topics: [],
@@ -278,7 +278,7 @@ export const lastCases: readonly DifferentialCase[] = [
   })),
   ...cases('DescribeCluster', apiKey.DescribeCluster, 0, 2, () => ({ includeClusterAuthorizedOperations: true })),
   ...cases('CreateTopics', apiKey.CreateTopics, 2, 7, (version) => ({
-    // From version 7 on the response has a new id.
+    // From version 7 on, the response contains the new topic's ID.
     topics: [...(version < 7 ? ['open-new'] : []), 'secret-new', 'seen-new'].map((name) => ({
       name,
       numPartitions: 1,

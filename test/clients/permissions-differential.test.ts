@@ -40,7 +40,7 @@ async function prepare(port: number, logDirectory: string): Promise<ComparedNode
   return node;
 }
 
-/** Creates the topics, including those of groups and transactions. */
+/** Creates the topics, including the offsets and transaction state topics. */
 async function populate(port: number, logDirectory: string): Promise<ComparedNode> {
   const client = await TestConnection.connect(port);
   const wanted = topics.map((name) => ({ name, numPartitions: 2, replicationFactor: 1 }));
@@ -72,7 +72,7 @@ async function addAcls(port: number, creations: readonly object[]): Promise<void
     results.map(({ errorCode }) => errorCode),
     creations.map(() => 0),
   );
-  // The controller responds before the broker has applied the ACLs. Those of the cluster forbid describing them.
+  // The controller responds before the broker has applied the ACLs. Once applied, the cluster ACLs deny DescribeAcls.
   await until(async () => {
     const { errorCode, resources } = await client.call<DescribeAclsResponse>(apiKey.DescribeAcls, 3, anyAcl);
     if (creations === lastAcls) return errorCode === errorCodes.CLUSTER_AUTHORIZATION_FAILED;
@@ -102,7 +102,7 @@ test(`ACLs for topics, groups and transactional ids: the responses to ${firstCas
 test('the audit logs agree: they record attempted operations, but not resources filtered from a response', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
-  // Both logs are in order, so all earlier rejections are there when they have the last one.
+  // Both audit logs are ordered, so once they contain this denial they contain all earlier ones.
   const last = 'secret-last';
   const request = { topics: [{ name: last }], allowAutoTopicCreation: false };
   for (const node of [both.theirs, both.ours])
@@ -113,7 +113,7 @@ test('the audit logs agree: they record attempted operations, but not resources 
   assert.deepEqual(ours.sort(), theirs.sort());
 });
 
-test(`ACLs and quotas themselves: the responses to ${aclCases.length} requests agree`, async (t) => {
+test(`ACL and quota APIs: the responses to ${aclCases.length} requests agree`, async (t) => {
   const both = brokersFor(t);
   if (both !== null) await compare(both, aclCases);
 });

@@ -53,7 +53,7 @@ test('users keep exactly the permissions stored in an Apache Kafka data director
   const mayOnlyRead = async (): Promise<void> => {
     assert.equal(await tools.output(tool.topics, [...asked(node.bootstrap, asAlice), '--list']), 'open\n');
     assert.equal(await consume(node.bootstrap), 'a record\n');
-    // The tool only logs the rejection; the next reader would get the record.
+    // The tool only logs the denial. If the write had succeeded, the next consumer would get the record.
     await produce(node.bootstrap, asAlice, 'not allowed\n');
     const remove = [...asked(node.bootstrap, asAlice), '--delete', '--topic', 'open'];
     assert.match((await tools.run(tool.topics, remove)).stdout, /Topic authorization failed\./);

@@ -43,7 +43,7 @@ function json(name: string, content: object): string {
 interface Placed {
   readonly leader: string;
   readonly replicas: string;
-  /** In order of their ids. */
+  /** Sorted by broker ID. */
   readonly isr: string;
 }
 
@@ -127,7 +127,7 @@ test('kafka-reassign-partitions proposes and executes a move, and cancels one th
   await cluster.node(3).start();
 });
 
-test('kafka-leader-election elects a lagging replica when told to, and the preferred one again', async (t) => {
+test('kafka-leader-election runs an unclean election on request, and then a preferred election', async (t) => {
   if (!requireApacheKafka(t)) return;
   const topic = 'unclean';
   await run(tool.topics, '--create', '--topic', topic, '--replica-assignment', '1:2');

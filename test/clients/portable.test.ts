@@ -1,4 +1,6 @@
-/** The mode of macOS and Windows, on Linux: no native code, one listening thread, nothing that only Linux has. */
+/**
+ * Runs the portable mode for macOS and Windows on Linux: no native code, one listening thread, no Linux-only features.
+ */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';

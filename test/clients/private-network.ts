@@ -1,9 +1,9 @@
-/** Hosts that are network namespaces, each with a cable to one switch. No packet leaves them. */
+/** Simulates hosts as network namespaces connected to one isolated switch. */
 import assert from 'node:assert/strict';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { type Ending, StartedProgram } from './shipped/started-program.ts';
 
-/** Clients run on the switch, which has this number. */
+/** The host number of the switch, where clients run. */
 export const switchNumber = 254;
 
 export class PrivateNetwork {

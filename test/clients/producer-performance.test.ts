@@ -1,4 +1,4 @@
-/** Apache Kafka's ProducerPerformance against a node of ours. */
+/** Runs Apache Kafka's ProducerPerformance against a Millrace node. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -11,7 +11,7 @@ after(() => tools.close());
 
 const recordCount = 20_000;
 
-test('ProducerPerformance: acks 0, 1 and all, idempotent, each compression; nothing is lost', async (t) => {
+test('ProducerPerformance loses nothing with any acks setting, idempotence or compression codec', async (t) => {
   if (!requireApacheKafka(t)) return;
   const node = await startMillrace({ properties: { 'num.partitions': '6' } }, t);
   const runs: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,4 @@
-/** docs/features/queues.md, followed from top to bottom: its commands, and its workers in TypeScript and Java. */
+/** Follows docs/features/queues.md from top to bottom, running its commands and its TypeScript and Java workers. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,7 +38,7 @@ async function work(program: string, args: readonly string[], isDone: (lines: st
   return { lines: lines(), status };
 }
 
-test('a newcomer gets from a topic to a queue with retries and dead letters', async (t) => {
+test('the guide turns a topic into a queue with retries and dead letters', async (t) => {
   await using broker = await startBroker();
   const home = tempDirFor(t);
   const type = async (block: string): Promise<string> => {
@@ -56,7 +56,7 @@ test('a newcomer gets from a topic to a queue with retries and dead letters', as
     if (!lines.includes(printed.at(-1)!)) return false;
     return (await broker.read('dlq.mails', { count })).length === count;
   };
-  // The sources stand in for the package; package.test.ts tries the packed file.
+  // The sources stand in for the package. package.test.ts tests the tarball.
   const installed = join(home, 'node_modules/millrace');
   mkdirSync(installed, { recursive: true });
   writeFileSync(join(installed, 'package.json'), JSON.stringify({ exports: { './queue': './queue.mjs' } }));

@@ -1,4 +1,4 @@
-/** Transactions that follow one another as quickly as the node allows. */
+/** Tests back-to-back transactions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, connect } from '../../client/client.ts';
@@ -29,7 +29,7 @@ const ofGroup = { coordinatorOf: { group: groupId } };
 const value = new TextEncoder().encode('a value');
 const transactions = 300;
 
-/** The topic's partition, and that of the group. */
+/** Adds the data partition and the group's offsets partition to the transaction. */
 async function addPartitions(client: Client, identity: Pick<InitProducerIdResponse, 'producerId' | 'producerEpoch'>) {
   const { producerId, producerEpoch } = identity;
   const request = {
@@ -110,7 +110,7 @@ test("Java's producer exhausts its epochs in back-to-back transactions, and cont
 
 test('a transaction that an earlier version left in a negative epoch is committed, and its id can be used', async (t) => {
   const node = await startMillrace({ properties }, t);
-  // Earlier versions gave this epoch to a client whose transaction had timed out in the last one.
+  // Earlier versions assigned this epoch when a transaction timed out in the last valid epoch.
   await storeEpochs(node.bootstrap, { stuck: lastEpoch + 1 });
   await node.stop();
   await node.restart();

@@ -16,7 +16,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 /** The client id of these tests. */
 const clientId = 'test-wire';
 const batchBytes = 20_000;
-/** A quota counts over two windows of a second, so a client can use one second's worth at once. */
+/** Quotas are measured over two one-second windows, so a client can burst one second's worth. */
 const windows = {
   'quota.window.num': '2',
   'quota.window.size.seconds': '1',
@@ -66,11 +66,11 @@ test('producers with one client ID share a quota across shards, and are throttle
     assert.deepEqual(new Set(free.map(({ throttleTimeMs }) => throttleTimeMs)), new Set([0]));
     await set(client, `producer_byte_rate=${batchBytes}`);
     const startMs = performance.now();
-    // Two batches exceed the quota of a second, whichever shards get them.
+    // Two batches exceed one second's quota, whichever shards receive them.
     const throttled = await Promise.all(connections.map(produce));
     const waits = throttled.map(({ throttleTimeMs }) => throttleTimeMs);
     const longestMs = Math.max(...waits);
-    // Four batches take four seconds, and one second was saved.
+    // Four batches take four seconds, minus one second of burst allowance.
     assert.ok(performance.now() - startMs + longestMs >= 3000, waits.join());
     // The connection with the longest wait gets no response to its next request before that wait is over.
     await connections[waits.indexOf(longestMs)]!.call(apiKey.Metadata, 9, { topics: [] });

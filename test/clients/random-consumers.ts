@@ -60,7 +60,7 @@ export class RandomScenario {
   }
 
   private async join(label: string, place: Place, topics: readonly string[]): Promise<void> {
-    // No position is left that would order another member after the existing ones.
+    // No hash table bucket is left that would order a new member after the existing ones.
     if (this.joins === tablePlaces) return;
     const id = idAtPlace(`${this.places.indexOf(place)}-${this.joins}`, this.joins++);
     place.member = new Member(this.node, this.group, id);
@@ -81,7 +81,7 @@ export class RandomScenario {
     place.member = null;
   }
 
-  /** With the member's epoch, or one of the epochs before. */
+  /** Commits with the member's current epoch or an earlier one. */
   private async commit(label: string, { id, epoch }: Member, partitionIndex: number, late: number): Promise<void> {
     const topics = [{ name: 'a', partitions: [{ partitionIndex, committedOffset: 7n, committedMetadata: 'm' }] }];
     const claim = { memberId: id, generationIdOrMemberEpoch: epoch - late };

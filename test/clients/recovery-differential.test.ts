@@ -18,7 +18,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const properties = { 'broker.session.timeout.ms': '600000' };
 
-/** A topic with one partition, and the three brokers that have it and nothing else; the first of them led last. */
+/** A single-partition topic on three dedicated brokers, the first of which was the last leader. */
 class Lost {
   readonly topic: string;
   readonly ids: readonly [number, number, number];
@@ -26,7 +26,7 @@ class Lost {
 
   constructor(scenario: ControllerScenario, at: number) {
     this.topic = `lost-${at}`;
-    // Apache Kafka writes eligible leaders as a Java set has them: by their ids modulo 16.
+    // Apache Kafka writes the ELR in Java set order, which is by broker ID modulo 16.
     const first = 10 + 16 * at;
     this.ids = [first, first + 1, first + 2];
     this.#scenario = scenario;

@@ -1,4 +1,4 @@
-/** Clients of other projects register schemas, and read each other's records with them. */
+/** Third-party clients register schemas, and use them to read each other's records. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
@@ -107,7 +107,7 @@ test('Confluent’s Python client writes and reads Avro, JSON and Protobuf', asy
   assert.deepEqual(values, [{ name: 'Eve' }, { code: 7, message: 'no', details: [] }], stderr);
 });
 
-/** Sends a record whose header names the schema to a topic that compares both, and reads it in the console. */
+/** Sends a record with its schema ID in a header to a validating topic, and reads it in the console. */
 async function throughCheckedTopic(line: string): Promise<unknown> {
   const [name = '', header = '', value = ''] = line.split(' ');
   await using client = await connect({ bootstrap: broker.address });
@@ -121,7 +121,7 @@ async function throughCheckedTopic(line: string): Promise<unknown> {
   return records[0]?.value;
 }
 
-test('a client registers a schema that is too long for the thread of the gateway', async () => {
+test('a client registers a schema that is too large to parse on the gateway thread', async () => {
   const registry = new SchemaRegistry({ host: url });
   const fields = Array.from({ length: 3000 }, (_, index) => ({ name: `field_${index}`, type: 'string', default: '' }));
   const schema = JSON.stringify({ type: 'record', name: 'Wide', namespace: 'shop', fields });

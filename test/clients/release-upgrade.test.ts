@@ -18,7 +18,7 @@ after(() => tools.close());
 const members = [1, 2, 3].map((id) => ({ id, of: 'millrace', roles: 'broker,controller' }) as const);
 const topic = 'carried-over';
 
-/** A cluster under load, and what its admin does. */
+/** A cluster under load, with helpers for admin operations. */
 class Released {
   readonly cluster: TestCluster;
   readonly #load: Load;
@@ -109,7 +109,7 @@ test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4
     await released.isUsed();
   }
   await released.everywhere('metadata.version', '4.4-IV2');
-  // A restart reads a log whose levels changed half-way.
+  // The restarted node replays a log in which the feature levels change.
   await cluster.node(3).stop();
   await cluster.node(3).start();
   await released.isUsed();

@@ -1,4 +1,4 @@
-// `millrace remote check` beside a node that tiers into MinIO.
+// Runs `millrace remote check` against a node that tiers to MinIO.
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

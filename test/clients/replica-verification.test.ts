@@ -1,4 +1,4 @@
-/** Apache Kafka's tool that reads all replicas and compares them, on a cluster of three nodes of ours. */
+/** Runs Apache Kafka's replica verification tool against a three-node Millrace cluster. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';

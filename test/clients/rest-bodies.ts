@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Broker } from '../../embed/index.ts';
 
-/** Responses have many shapes; the tests compare single values of them. */
+/** Loosely typed, because responses vary and the tests only compare individual values. */
 export interface Body {
   readonly [field: string]: Body;
 }
@@ -14,7 +14,7 @@ export interface Response {
   readonly body: Body;
 }
 
-/** What the test file has started. */
+/** The broker and proxy that the test file has started. */
 export interface StartedProxy {
   readonly broker: () => Broker;
   readonly root: () => string;
@@ -101,7 +101,7 @@ function testValues({ broker, root, ask, clusterId }: Omit<StartedProxy, 'commit
 }
 
 function testConfigs({ root, ask, clusterId }: Pick<StartedProxy, 'root' | 'ask' | 'clusterId'>): void {
-  test('version 3 places replicas, and shows and changes configurations of all topics and brokers', async () => {
+  test('the v3 API assigns replicas, and shows and changes the configs of all topics and brokers', async () => {
     const cluster = `/v3/clusters/${await clusterId()}`;
     const [{ broker_id: id }] = (await ask('GET', `${cluster}/brokers`)).body.data as unknown as [
       { broker_id: number },
@@ -128,7 +128,7 @@ function testConfigs({ root, ask, clusterId }: Pick<StartedProxy, 'root' | 'ask'
     assert.equal((await ask('PUT', `${cluster}/brokers/${id}/configs/nope`, { value: '1' })).status, 404);
   });
 
-  test("version 3 reports a partition's end offset and a topic's authorized operations", async () => {
+  test("the v3 API reports a partition's end offset and a topic's authorized operations", async () => {
     const topics = `/v3/clusters/${await clusterId()}/topics`;
     const offsets = (await ask('GET', `${topics}/placed/partitions/1/offset`)).body;
     assert.deepEqual(

@@ -1,4 +1,4 @@
-/** Details in which the REST proxy follows Confluent's, on a broker that creates no topics by itself. */
+/** Checks details of Confluent REST Proxy compatibility, on a broker with topic auto-creation disabled. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Broker, startBroker } from '../../embed/index.ts';
@@ -81,7 +81,7 @@ test('a record of 20 MB is written', async () => {
   for (const [offset, write] of writes.slice(0, byLength(2, 3)).entries()) assert.equal((await write()).offset, offset);
 });
 
-test('version 2 reports a missing topic as 40403, and for each record of a write', async () => {
+test('the v2 API reports a missing topic as 40403, and per record when producing', async () => {
   for (const path of ['', '/partitions', '/partitions/0'])
     assert.equal((await ask(`/topics/missing${path}`)).body.error_code, 40403);
   const { status, body } = await writeToMissing;

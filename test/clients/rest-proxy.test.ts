@@ -1,4 +1,4 @@
-/** The REST proxy as `curl` and its clients use it, beside a broker. */
+/** Tests the REST proxy against a real broker, the way `curl` and client libraries use it. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
@@ -109,7 +109,7 @@ async function committed(consumer: string, topic = 'orders', partition = 1): Pro
   return JSON.parse(text).offsets;
 }
 
-test('values with a schema are written in its format, and refused if they do not fit it', async () => {
+test("values are encoded in their schema's format, and rejected if they do not match the schema", async () => {
   const schema = JSON.stringify({ type: 'record', name: 'User', fields: [{ name: 'name', type: 'string' }] });
   // The first record creates the topic.
   const written = await ask(
@@ -281,7 +281,7 @@ test('a subscription queued behind the deletion of its consumer is rejected', as
   assert.deepEqual([removed.status, again.body.error_code], [204, 40403]);
 });
 
-test('the console shows binary values in hex, and JSON with too many levels as text', async () => {
+test('the console shows binary values in hex, and too deeply nested JSON as text', async () => {
   await ask('POST', `/v3/clusters/${await clusterId()}/topics`, { topic_name: 'odd', partitions_count: 1 });
   const deep = '['.repeat(20_000) + ']'.repeat(20_000);
   const values = [Buffer.of(0, 0, 1, 44), Buffer.of(0xff, 0xfe), 'a\tb', deep, '{"n":9007199254740993}'];
@@ -305,7 +305,7 @@ test('a browser gets records as they arrive, and continues after a lost connecti
   const first = started.body!.getReader();
   const { value } = await first.read();
   await first.cancel();
-  // The place to continue from is known before the first record.
+  // The resume position is sent before the first record.
   assert.match(new TextDecoder().decode(value), /^id: 0:\d+,1:\d+\n\n$/);
   const leaving = new AbortController();
   const headers = { 'Last-Event-ID': '0:49' };
@@ -341,7 +341,7 @@ test("a caller's client stays open until its response is sent, and is closed whe
   );
 });
 
-/** Routes with limits or a client of the test's own. */
+/** Calls routes with test-specific limits or a custom client. */
 function askerOf(client: Client, routesOf: (services: RestServices) => Route[]) {
   const services: RestServices = {
     client: async () => client,

@@ -84,7 +84,7 @@ class Rolling {
     await Promise.all(hosts.map((id) => this.#start(id)));
   }
 
-  /** Restarts the nodes one by one, each with the lines of a block. */
+  /** Restarts the nodes one by one, applying the properties of the named code block. */
   async round(name: string, isInSync: () => Promise<boolean>): Promise<void> {
     for (const id of hosts) {
       const lines = parseProperties(this.meant(block(name), id));
@@ -106,7 +106,7 @@ class Rolling {
   }
 }
 
-/** Writes one number after the other, until it is stopped. */
+/** Produces consecutive numbers until it is stopped. */
 class Load {
   sent = 0;
   #isEnding = false;

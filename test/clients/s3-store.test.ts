@@ -20,7 +20,7 @@ interface World {
   readonly proxy: FaultyProxy;
   readonly bucket: string;
   readonly store: ObjectStore;
-  /** The same place, with other keys of `rsm.config.storage.`. */
+  /** Opens the same location with different `rsm.config.storage.` keys. */
   open(keys: Record<string, string>): Promise<ObjectStore>;
 }
 

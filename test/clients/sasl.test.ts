@@ -54,7 +54,7 @@ suite('SASL', () => {
       ...certificates.properties(certificates.keyStore('node', ['localhost'])),
       'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,SECURE:SASL_SSL',
       'listener.name.secure.sasl.enabled.mechanisms': 'SCRAM-SHA-256',
-      // For listeners without authentication only: no client below has a certificate.
+      // This applies only to listeners without SASL. None of the clients below has a certificate.
       'ssl.client.auth': 'required',
       'delegation.token.secret.key': 'token-secret',
       'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}`,
@@ -237,7 +237,7 @@ suite('SASL', () => {
     assert.doesNotMatch(told, /-secret/);
   });
 
-  test('before the authentication only small requests are accepted', async () => {
+  test('only small requests are accepted before authentication', async () => {
     const client = await OldClient.connect(node.port);
     const large = Buffer.alloc(8);
     large.writeInt32BE(524_289);

@@ -99,7 +99,7 @@ test('unknown ids, schemas of other subjects and plain values are refused', asyn
 });
 
 test('small and large compressed batches are validated', async () => {
-  // The large ones go to a background thread.
+  // Large batches are validated on a background thread.
   for (const size of [10, 3_000_000]) {
     const text = Buffer.alloc(size, 'some text. ');
     for (const compression of ['gzip', 'zstd'] as const) {

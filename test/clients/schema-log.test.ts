@@ -177,7 +177,7 @@ test('a gateway without requests notices that its topic can expire, logs it once
   assert.equal(logger.lines.filter(({ message }) => /monitored can expire.*refuses/.test(message)).length, 1);
 });
 
-test('a topic that has lost records, or has some in other partitions, is refused', async () => {
+test('a topic that has lost records, or has records in other partitions, is rejected', async () => {
   await client.admin.createTopic({ name: 'cut', partitions: 2, configs: { 'retention.ms': '-1' } });
   await using before = open('cut');
   await before.register('first');

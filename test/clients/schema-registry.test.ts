@@ -1,4 +1,4 @@
-/** The schema registry over HTTP, as its clients use it, beside a broker. */
+/** Tests the schema registry's HTTP API against a real broker. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -60,7 +60,7 @@ test('an empty registry responds without creating its topic', async () => {
   assert.deepEqual([status, error], [404, { error_code: 40401, message: "Subject 'none' not found." }]);
 });
 
-test('schemas get ids and versions, and keep them in another registry of the cluster', async () => {
+test("schemas get IDs and versions, which the cluster's other registry also sees", async () => {
   const [, first] = await ask('POST', '/subjects/orders-value/versions', { schema: record('a') });
   const [, same] = await ask('POST', '/subjects/orders-value/versions', { schema: ` ${record('a')}\n` });
   const [, elsewhere] = await ask('POST', '/subjects/copy-value/versions', { schema: record('a') });

@@ -25,7 +25,7 @@ async function writeNode(t: TestContext, nodeId: number): Promise<{ home: string
   return { home, file };
 }
 
-test('a daemon is started from anywhere, leaves a log and its pid, and is stopped by its id', async (t) => {
+test('a daemon starts from any directory, writes a log and a PID file, and is stopped by node ID', async (t) => {
   const nodeId = 71_801;
   const { home, file } = await writeNode(t, nodeId);
   symlinkSync(join(bin, 'kafka-server-start.sh'), join(home, 'start'));

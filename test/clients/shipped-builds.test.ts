@@ -1,4 +1,4 @@
-/** The builds that take long: the Dockerfile from the sources, and the files for the other architecture. */
+/** Slow builds: the Dockerfile from source, and the artifacts for the other architecture. */
 
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, globSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `millrace start --port 0 --json`, as test suites in other languages start a node. */
+/** Tests `millrace start --port 0 --json`, which test suites in other languages use to start a node. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

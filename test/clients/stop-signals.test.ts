@@ -14,7 +14,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-/** The command after it is process 1 of its own PID namespace, which ends with `unshare`. */
+/** A prefix that runs a command as PID 1 of a new PID namespace, which ends when `unshare` exits. */
 const asProcessOne = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
 
 class Command {

@@ -32,7 +32,7 @@ const topology = { epoch: 0, subtopologies: parts };
 const json = (value: unknown): string =>
   JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? `${each}` : each));
 
-/** Apache Kafka lists some things in the order of their hashes. */
+/** Sorts lists, because Apache Kafka returns some of them in hash order. */
 function inOneOrder(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (!Array.isArray(value))
@@ -108,7 +108,7 @@ export class Twins {
     return responses;
   }
 
-  /** Gives groups their numbers of standby tasks, and creates the topics of all scenarios. */
+  /** Configures each group's standby task count, and creates the topics of all scenarios. */
   async prepare(seeds: readonly number[]): Promise<void> {
     const resources = seeds.map((seed) => ({
       resourceType: 32,
@@ -180,7 +180,7 @@ export async function errors(twins: Twins): Promise<void> {
   await twins.same(apiKey.StreamsGroupTopologyDescriptionUpdate, 0, { ...later, topologyDescription: {} });
 }
 
-/** Subtopologies in a row, with repartition topics between them, stores and joins. */
+/** Builds a chain of subtopologies with repartition topics, stores and joins. */
 export async function randomTopology(twins: Twins, seed: number): Promise<void> {
   const random = new SeededRandom(seed);
   const groupId = `topology${seed}`;
@@ -224,7 +224,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
 /** With these IDs, Java's hash tables order members and processes alphabetically, like our assignor. */
 const processes = { N: 'abcde', O: 'fghij', '@': 'klmno' };
 
-/** Members come, go, restart, miss responses and commit. */
+/** Members join, leave, restart, miss responses and commit. */
 export class StreamsScenario {
   private readonly twins: Twins;
   private readonly random: SeededRandom;

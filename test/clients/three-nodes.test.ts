@@ -15,7 +15,7 @@ const root = join(import.meta.dirname, '../..');
 const page = ['docs/operations/cluster-setup.md', 'docs/operations/nodes.md']
   .map((path) => readFileSync(join(root, path), 'utf8'))
   .join('');
-/** No other test's nodes have these ids, or a stop by id would stop them too. */
+/** These node IDs are unique to this test, so that stopping by ID cannot affect other tests. */
 const firstNodeId = 73_101;
 
 interface Host {
@@ -25,7 +25,7 @@ interface Host {
   readonly controllerPort: number;
 }
 
-/** The blocks of the page, in order, by the word after their language. */
+/** Returns the page's code blocks whose tag after the language is `kind`, in order. */
 function blocks(kind: string): string[] {
   return [...page.matchAll(/```(\w+)(?: (\w+))?\n([\s\S]*?)```/g)]
     .filter((match) => (match[2] ?? match[1]) === kind)
@@ -177,7 +177,7 @@ async function replaceThird(all: readonly Host[], ids: readonly string[], starts
   await startAll(all, [second], starts, ids);
 }
 
-/** All nodes have stopped: they start on copies of their directories, and have the same records. */
+/** Starts the stopped nodes on copies of their directories, and checks that they have the same records. */
 async function restoreAll(all: readonly Host[], ids: readonly string[], starts: string): Promise<void> {
   const hosts = all.slice(0, 3);
   for (const host of hosts) await run('cp -R data copy && rm -r data && mv copy data', host);

@@ -69,7 +69,7 @@ async function replicasOf(topic: string): Promise<string> {
   }
 }
 
-/** How long it takes until the replicas are these. */
+/** Waits for this replica assignment, and returns the elapsed time. */
 async function moved(topic: string, replicas: string): Promise<number> {
   const startMs = performance.now();
   await eventually(async () => ((await replicasOf(topic)) === replicas ? true : null), `${topic} on ${replicas}`);

@@ -64,7 +64,7 @@ test('followers begin after the tiered offsets, with Apache Kafka as their leade
   };
   const responsesOf = ({ wire }: NodeClient) =>
     Promise.all([-2, -3, 0, startMs + 12, startMs + 125, startMs + 9000].map((at) => lookUp(wire, topic, 0, at)));
-  /** `skips`: the new replica replicates only what is not in the tier. */
+  /** With `skips`, the new replica fetches only the records that are not tiered. */
   const handOver = async (from: number, to: number, skips: boolean): Promise<void> => {
     const [earlier, leader] = [clients[from - 1], clients[to - 1]];
     await fill(earlier);

@@ -35,7 +35,9 @@ const configs = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '40
 const startMs = Date.now() - 1000;
 const batchCount = 10;
 
-/** Three batches of five records fill a segment, so offsets 45 to 49 stay on disk. Batch 4 has the greatest times. */
+/**
+ * Three batches of five records fill a segment, so offsets 45 to 49 stay on disk. Batch 4 has the highest timestamps.
+ */
 async function tieredTopic(name: string, partitions = 1): Promise<void> {
   await client.createTopic(name, partitions, { configs });
   for (let partition = 0; partition < partitions; partition++) {

@@ -36,7 +36,7 @@ describe('a node whose listeners use TLS', () => {
   const alice = clientFile('alice', clientStore);
   const tools = new ApacheTools();
   let node: Millrace;
-  /** On the second listener, clients must show a certificate. */
+  /** On the second listener, clients must present a certificate. */
   let open: string;
   let closed: string;
   /** On this listener, clients authenticate. */
@@ -188,7 +188,7 @@ describe('a node whose listeners use TLS', () => {
     t.after(() => admin.disconnect());
     certificates.keyStore('node', hosts);
     await isLogged('new connections use new certificates', 1);
-    // The same with the dynamic configuration. A certificate for another name is probably a mistake.
+    // Repeat with a dynamic config. A certificate for a different name is probably a mistake.
     const setting = (path: string): string[] => ['--set', `listener.name.open.ssl.keystore.location=${path}`];
     const file = ['--server', closed, '--command-config', alice];
     const configure = (path: string) => millrace('config', 'broker', '1', ...setting(path), ...file);

@@ -19,7 +19,7 @@ const properties = {
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
   'transaction.state.log.num.partitions': '1',
-  // So that a producer can write to a partition that its coordinator knows nothing of.
+  // Lets a producer write to a partition that was never added to its transaction.
   'transaction.partition.verification.enable': 'false',
 };
 

@@ -9,7 +9,7 @@ import { lastEpoch } from '../support/samples/stored-epochs.ts';
 
 export const topic = 'orders';
 
-/** The scenarios of a transaction, with every response. */
+/** Runs the transaction scenarios, and returns every response. */
 export async function scenarios(client: Client): Promise<unknown[]> {
   const told: unknown[] = [];
   const tell = <T>(response: T): T => {
@@ -114,7 +114,7 @@ const randomKinds = { new: -1, used: lastEpoch - 9, hasty: lastEpoch - 9 } as co
 
 const stepsPerScenario = 200;
 
-/** An id passes its last epoch only once, so each scenario has ids of its own. */
+/** A transactional ID exhausts its epochs only once, so each scenario has its own IDs. */
 function idsOfScenarios(scenarios: number): (readonly [string, number])[][] {
   return Array.from({ length: scenarios }, (_, scenario) =>
     Object.entries(randomKinds).map(([kind, epoch]) => [`${kind} ${scenario}`, epoch] as const),
@@ -155,7 +155,7 @@ class RandomClient {
   private readonly producerIds: bigint[] = [];
   /** Identities that have ended a transaction in the older protocol. */
   private readonly keptEpochs = new Set<string>();
-  /** What the coordinator had after the last step. */
+  /** The coordinator's state after the last step. */
   private recorded = { transactionState: 'Empty', producerEpoch: -1 };
 
   constructor(producer: RawProducer, random: SeededRandom) {
@@ -201,7 +201,7 @@ class RandomClient {
       case 'new client':
         return ['a new client: init', (await this.begin({}))[1]];
       case 'init': {
-        // Apache Kafka fails on an older epoch once it has reached the last one: UNKNOWN_SERVER_ERROR.
+        // Once the last epoch is reached, Apache Kafka responds to an older epoch with UNKNOWN_SERVER_ERROR.
         const reachesLast = isLast || (isOpen && this.recorded.producerEpoch === lastEpoch - 1);
         return reachesLast && identity.producerEpoch < lastEpoch ? this.begin({}) : this.begin(identity);
       }

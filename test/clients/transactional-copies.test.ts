@@ -36,7 +36,7 @@ const singly = {
 interface Scenario {
   readonly bootstrap: string;
   readonly replicationFactor: number;
-  /** Called when a third and two thirds are copied, with the node that coordinates the transactions or the group. */
+  /** Called at one third and two thirds of the copy, with the transaction or group coordinator. */
   disturb(coordinator: number): Promise<void>;
 }
 

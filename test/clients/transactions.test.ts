@@ -38,7 +38,7 @@ const properties = {
 
 const randomScenarioCount = byLength(10, 100);
 
-/** The records of the transaction topic, without times. Those of different ids may lie in any order. */
+/** Returns the transaction state records without timestamps, grouped by ID because the order across IDs varies. */
 async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly string[]>> {
   await using reader = client.reader({ topics: ['__transaction_state'], from: 'earliest' });
   const records: string[] = [];
@@ -99,7 +99,7 @@ test("the coordinator's responses and records match Apache Kafka's", async (t) =
   ]);
 });
 
-/** What a fenced producer is told after its successor has committed in the older protocol. */
+/** Returns the error that a fenced producer gets after its successor has committed with the older protocol. */
 async function commitOfFenced(client: Client): Promise<number> {
   const producer = new RawProducer(client, 'replaced by an older one', topic);
   const [first, second] = [await producer.init(), await producer.init()];

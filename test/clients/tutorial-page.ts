@@ -10,7 +10,7 @@ import { until } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/getting-started/tutorial.md'), 'utf8');
-/** No other test's nodes have these ids, or a stop by id would stop them too. */
+/** These node IDs are unique to this test, so that stopping by ID cannot affect other tests. */
 const firstNodeId = 74_101;
 /** The hosts share one machine, which may be busy with other tests. */
 const sharedMachine = [

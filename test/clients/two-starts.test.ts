@@ -28,7 +28,7 @@ import { makeTempDir, tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-/** Every file under a directory with its content and its time of change. Lock files are left out. */
+/** Returns the content and modification time of every file under a directory, except lock files. */
 function snapshot(directory: string): Map<string, string> {
   const files = new Map<string, string>();
   for (const name of readdirSync(directory, { recursive: true }).map(String).sort()) {
@@ -80,7 +80,7 @@ function assertRefused({ code, stdout, stderr }: EndedNode, reason: RegExp): voi
   assert.doesNotMatch(stdout, /serving on/);
 }
 
-test('npm start twice: the first serves, the second is refused in one line and touches no file', async (t) => {
+test('a second npm start fails with a one-line error and touches no file, while the first keeps serving', async (t) => {
   const directory = tempDirFor(t);
   const [port, controllerPort] = await freePorts(2);
   const file = join(tempDirFor(t), 'server.properties');
@@ -108,7 +108,7 @@ test('npm start twice: the first serves, the second is refused in one line and t
   await node.stop();
 });
 
-test('a directory that Apache Kafka holds is refused, and Apache Kafka refuses ours', async (t) => {
+test('Millrace and Apache Kafka each refuse a directory that the other has locked', async (t) => {
   if (!requireApacheKafka(t)) return;
   const directory = tempDirFor(t);
   const apache = await startApacheKafka({ logDirectory: directory });

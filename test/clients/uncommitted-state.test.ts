@@ -19,7 +19,7 @@ import { eventually } from '../support/nodes/until.ts';
 
 const [coordinator, follower, survivor] = [2, 3, 4];
 
-/** A paused follower stays in sync: it is neither fenced nor found to lag. */
+/** These timeouts keep a paused follower unfenced and in the ISR. */
 const properties = {
   'transaction.state.log.num.partitions': '3',
   'transaction.state.log.replication.factor': '3',
@@ -33,7 +33,7 @@ const properties = {
 /** Sends the same request each time, and returns the error code of its response. */
 type Request = (port: number) => Promise<number>;
 
-/** Ids of groups (`keyType` 0) or transactions (1) that the first coordinator has. */
+/** Returns the group IDs (`keyType` 0) or transactional IDs (1) that belong to the first coordinator. */
 function idsAt(port: number, keyType: number): Promise<string[]> {
   const request = { keyType, coordinatorKeys: Array.from({ length: 30 }, (_, index) => `id-${index}`) };
   return eventually(async () => {

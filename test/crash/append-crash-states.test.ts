@@ -17,8 +17,8 @@ import { type CrashState, crashStates, RecordingDisk } from '../support/worlds/r
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 /**
- * The append path against power failures: appends, rolls, index writes, flushes, producer snapshots and the recovery
- * point's checkpoint are recorded, replayed to every state that a crash could leave, and recovered.
+ * Tests the append path against power failures. Appends, rolls, index writes, flushes, producer snapshots and recovery
+ * point checkpoints are recorded, and the log is then recovered from every possible crash state.
  */
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
 const checkpointFile = 'recovery-point-offset-checkpoint';
@@ -132,7 +132,7 @@ async function checkRecords(log: PartitionLog, state: CrashState<Mark>, appended
   }
 }
 
-/** Each offset is found by way of the indexes, with small reads, and so is its epoch. */
+/** Checks that small reads find each offset through the indexes, and that its epoch is correct. */
 async function checkIndexes(log: PartitionLog, appended: readonly Appended[]): Promise<void> {
   for (const batch of appended) {
     if (batch.endOffset > log.logEndOffset) return;
@@ -184,7 +184,7 @@ async function checkAppend(log: PartitionLog): Promise<void> {
   assert.ok(Buffer.from(bytes).equals(response.bytes));
 }
 
-it('recovers from every state that a power failure leaves', async (t) => {
+it('a log recovers from a power failure at any point', async (t) => {
   const random = new SeededRandom(seed);
   const fixture = logFixture();
   const start = { files: {}, directories: [] };

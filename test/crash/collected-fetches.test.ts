@@ -11,7 +11,7 @@ const partitions = 6;
 const wantedCollections = 20;
 const withTrace = ['/bin/sh', '-c', 'exec "$0" --trace-gc "$@"'];
 
-/** Each fetch waits until a record comes, as the fetches of most consumers do. */
+/** Each fetch waits for a record to arrive, as most consumer fetches do. */
 async function produceToWaiting(port: number, partition: number, isDone: () => boolean): Promise<void> {
   const producer = await TestConnection.connect(port);
   const consumer = await TestConnection.connect(port);

@@ -12,9 +12,8 @@ import { type CrashState, crashStates, type Recorded, RecordingDisk } from '../s
 import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 /**
- * Compaction against power failures: what cleanings write, rename and remove is recorded, replayed to every state that
- * a crash could leave, and recovered. Each state holds the log as it was before a segment was replaced, or as it was
- * after.
+ * Tests compaction against power failures. The cleaner's writes, renames and deletions are recorded, and the log is
+ * recovered from every possible crash state. It must match the log either before or after a segment replacement.
  */
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
 const deleteRetentionMs = 1000;
@@ -68,7 +67,7 @@ function checkNames(disk: SimulatedDisk): void {
   assert.deepEqual(strays, []);
 }
 
-/** A log with several sealed segments, durable. */
+/** Creates a flushed log with several sealed segments. */
 async function filledDisk(fixture: LogFixture, random: SeededRandom): Promise<[SimulatedDisk, CompactionModel]> {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config });
@@ -113,7 +112,7 @@ it('segment replacement is atomic across power failures', async (t) => {
   const check = async (state: CrashState<Mark>): Promise<void> => {
     const again = new SimulatedDisk(state.image);
     if (hasSwap(state.image.files)) unfinished++;
-    // Without a recovery point, only partition.metadata can tell the gaps of a cleaning from a loss.
+    // Without a recovery point, only partition.metadata distinguishes compaction gaps from lost records.
     const recoveryPoint = random.oneIn(3) ? 0 : random.below(logEndOffset + 1);
     const choices = { cleanShutdown: false, recoveryPoint, config };
     const recovered = await openTestLog(again, fixture, choices);

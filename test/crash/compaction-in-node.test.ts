@@ -1,4 +1,4 @@
-/** Compacted topics in a running node: cleaned while they are written and read, over restarts and kills. */
+/** Tests compaction on a running node, during produces and fetches and across restarts and kills. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Recompression, large compressed batches and bombs in a running node: through the background pool, and in order. */
+/**
+ * Tests recompression, large compressed batches and decompression bombs in a node's background pool, including
+ * ordering.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +23,7 @@ import { testBatch } from '../support/worlds/log-fixture.ts';
 
 const codecs = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 
-/** The batch with `payload` in place of its records, under a codec. */
+/** Builds a batch with the given codec, and `payload` in place of its records. */
 function compressed(codec: number, payload: Uint8Array): Uint8Array {
   const head = testBatch({ timestampMs: Date.now() }).subarray(0, batchHeaderBytes);
   return sealed(new Uint8Array(Buffer.concat([head, payload])), (bytes) => {
@@ -47,7 +50,7 @@ const targets: readonly (readonly [keyof typeof codecs, string, Record<string, s
 
 const node = await startMillrace({}, { after });
 
-test('batches of every codec are stored under the codec of the topic, in the order in which they were sent', async (t) => {
+test("batches of every codec are stored with the topic's codec, in the order sent", async (t) => {
   if (!requireKcat(t)) return;
   const client = await NodeClient.connect(node.port, t);
   for (const [index, [codec, type, levels]] of targets.entries()) {

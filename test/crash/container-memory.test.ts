@@ -31,7 +31,7 @@ const limited = ['unshare', '--mount', 'sh', '-c', asLimited, 'sh'] as const;
 function unfinishedRequest(): Buffer {
   const request = Buffer.alloc(1_000_000);
   request.writeInt32BE(request.length - 4, 0);
-  // Version 9 of api 0, and no client id.
+  // API key 0, version 9, and a null client ID.
   request.writeInt16BE(9, 6);
   request.writeInt16BE(-1, 12);
   return request.subarray(0, -1);
@@ -46,7 +46,7 @@ async function beginProducing(port: number): Promise<Socket> {
   return socket;
 }
 
-test('a node in a container of 300 MB stays below that with 300 slow producers', async (t) => {
+test('a node stays within a 300 MB container limit with 300 slow producers', async (t) => {
   const [program, ...args] = limited;
   const request = 'process.stdout.write(String(process.constrainedMemory()))';
   const tried = await runCommand(program, [...args, process.execPath, '-e', request]).catch(() => null);

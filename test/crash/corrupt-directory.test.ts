@@ -1,4 +1,4 @@
-/** A stopped node, which has no other replica to rely on, gets a flipped bit in each file outside its partitions. */
+/** Flips a bit in each non-partition file of a stopped node that has no other replica to rely on. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,9 +29,9 @@ test('the node serves all records, or names the corrupt file and leaves it as it
     for (const name of names) {
       const random = new SeededRandom(seed * 1000 + name.length);
       const bytes = readFileSync(join(intact, name));
-      // The length of the metadata log depends on timing, so the short form stays within its first batches.
+      // The length of the metadata log depends on timing, so short runs only corrupt its first batches.
       const [at, bit] = [random.below(byLength(Math.min(bytes.length, 900), bytes.length)), random.below(8)];
-      await t.test(`bit ${bit} at ${at} of ${name}`, async () => {
+      await t.test(`bit ${bit} of byte ${at} is flipped in ${name}`, async () => {
         rmSync(node.directory, { recursive: true });
         cpSync(intact, node.directory, { recursive: true });
         bytes[at]! ^= 1 << bit;

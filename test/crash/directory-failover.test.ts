@@ -82,7 +82,7 @@ test('leadership moves off a failed directory immediately, and the broker exits 
   await loseOneLog(t, cluster, join(placeOf('alone-0'), 'alone-0', 'partition.metadata'));
 });
 
-/** The only log of the topic `alone` cannot be opened, until a file in it is repaired and its broker starts again. */
+/** Makes the only log of the topic `alone` fail to open, then repairs the file and restarts the broker. */
 async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): Promise<void> {
   const atSound = await NodeClient.connect(cluster.portOf(sound), t);
   const kept = `${file}.kept`;
@@ -104,7 +104,7 @@ async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): P
   assert.equal((await atBroken.read('alone')).length, 1);
 }
 
-test('produces do not wait for followers whose directory has failed, and those stay out of the ISR', async (t) => {
+test('produces do not wait for followers whose directory has failed, which stay out of the ISR', async (t) => {
   const home = tempDirFor(t);
   const data = [join(home, 'a'), join(home, 'b')];
   const [atSoundPort, atBrokenPort] = await freePorts(2);

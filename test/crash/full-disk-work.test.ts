@@ -1,4 +1,4 @@
-/** The cleaner, a log move and a mirror wait while a disk is full, and continue by themselves. */
+/** The cleaner, log moves and mirrors pause while a disk is full, and resume automatically. */
 import assert from 'node:assert/strict';
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Partitions are handed between real threads under load, and their clients notice nothing. */
+/** Hands partitions off between real threads under load, which must be invisible to clients. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -121,7 +121,7 @@ test('partitions are handed off between threads', async (t) => {
   });
 });
 
-test('a node starts with one shard, and adds others for a busy one', { skip }, async (t) => {
+test('a node starts with one shard, and adds more when that shard is busy', { skip }, async (t) => {
   const node = await EmbeddedNode.start(t, {
     properties: { 'num.io.threads': `${shards}`, 'millrace.shards.min': '1' },
   });
@@ -140,7 +140,7 @@ test('a node starts with one shard, and adds others for a busy one', { skip }, a
   assert.deepEqual([node.deaths(), node.fatal], [0, []]);
 });
 
-test('an ACL holds on a shard that was started after it, and during the handoff to that shard', { skip }, async (t) => {
+test('an existing ACL is enforced on a new shard, even during the handoff', { skip }, async (t) => {
   const node = await EmbeddedNode.start(t, {
     properties: {
       'num.io.threads': `${shards}`,

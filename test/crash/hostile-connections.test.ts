@@ -101,7 +101,7 @@ test('after a half-close, complete requests are served, a partial frame is dropp
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('frames that are interrupted anywhere by a reset leave nothing behind and append nothing', async () => {
+test('a connection reset at any point in a frame leaks nothing and appends nothing', async () => {
   await createTopic(node.port, 'cut', 2);
   const before = resourcesInUse(await node.quietStats());
   const random = new SeededRandom(20_261_125);

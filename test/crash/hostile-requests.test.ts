@@ -112,7 +112,7 @@ function hasResponse(port: number, tags: number): Promise<boolean> {
   header.int32(1);
   header.nullableString(null, false);
   header.uvarint(tags);
-  // Each is tag 0 without data. The request after them has two strings of one letter.
+  // Each tagged field is tag 0 with no data. The request body has two one-letter strings.
   const frame = Buffer.concat([header.toBytes(), Buffer.alloc(2 * tags), Buffer.from([2, 65, 2, 65, 0])]);
   const size = Buffer.alloc(4);
   size.writeInt32BE(frame.length);
@@ -128,7 +128,7 @@ function hasResponse(port: number, tags: number): Promise<boolean> {
   });
 }
 
-test('a header with more unknown tagged fields than Apache Kafka takes closes the connection', async () => {
+test('a header with more unknown tagged fields than Apache Kafka accepts closes the connection', async () => {
   for (const port of [node.port, node.controllerPort]) {
     assert.equal(await hasResponse(port, 10_000), true);
     assert.equal(await hasResponse(port, 10_001), false);

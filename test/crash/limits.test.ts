@@ -15,7 +15,7 @@ test('connections beyond max.connections wait for room on any thread, and are re
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '5' } });
   const before = resourcesInUse(await node.quietStats());
   const clients = await connected(node, 5);
-  // More than there will be room for, on both threads.
+  // Open more connections than there will be room for, on both threads.
   const late = await Promise.all(Array.from({ length: 20 }, () => TestConnection.connect(node.port)));
   const served: TestConnection[] = [];
   const outcomes = Promise.allSettled(
@@ -41,7 +41,7 @@ test('connections beyond max.connections wait for room on any thread, and are re
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-test('a node stops while connections wait', async (t) => {
+test('a node can stop while connections are waiting', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '1' } });
   const [client] = await connected(node, 1);
   const late = await TestConnection.connect(node.port);
@@ -63,7 +63,7 @@ test('max.connections and max.connections.per.ip are enforced, and can be change
   await until(async () => !(await refused(node)));
   const seventh = await connected(node, 1);
   assert.equal(await refused(node), true);
-  // A host counts as its address.
+  // A hostname in an override is resolved to its address.
   await alter(again[0]!, { 'max.connections.per.ip.overrides': 'localhost:8' });
   await until(async () => !(await refused(node)));
   for (const client of [...clients, ...again, ...sixth, ...seventh]) client.close();
@@ -125,7 +125,7 @@ test('idle connections are closed, but not those that are waiting for a response
   polling.close();
 });
 
-test('with queued.max.requests in progress the others wait, and all complete', async (t) => {
+test('requests beyond queued.max.requests wait, and all complete', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'queued.max.requests': '4' } });
   await createTopic(node.port, 'queued', 2);
   const before = resourcesInUse(await node.quietStats());
@@ -222,7 +222,7 @@ test('slowly arriving requests hold memory only for the bytes received, and comp
     await sleep(4);
     if (from !== 7000) continue;
     const used = (await node.stats()).reduce((sum, { arena }) => sum + arena.usedBytesByClass[0]!, 0);
-    // Two landing buffers, plus the next larger chunk size for each connection.
+    // Two receive buffers, plus the next larger chunk size for each connection.
     assert.ok(used <= 2 * 65_536 + 32 * 16_384, `${used} bytes are held for 32 × 7,000`);
   }
   for (const { responded } of wholes) await responded;

@@ -110,7 +110,7 @@ test('a kill between deletion and renaming does not hand the old records to the 
   await client.createTopic('name');
   await client.produce('name', 0, { count: 7 });
   await node.stop();
-  // What a crash would leave: the directory of the old topic under the name of the new one.
+  // Simulate a crash that leaves the old topic's directory under the new topic's name.
   const { cpSync, rmSync } = await import('node:fs');
   cpSync(join(node.directory, 'name-0'), join(node.directory, 'aside'), { recursive: true });
   await node.restart();

@@ -14,10 +14,10 @@ const idleCount = Number(process.env.MILLRACE_IDLE_CONNECTIONS ?? 5000);
 const busyCount = Number(process.env.MILLRACE_BUSY_CONNECTIONS ?? 500);
 const seconds = 4;
 const partitions = 8;
-/** Covers the socket, its handle and the shard's state. An idle connection has no landing buffer or chunk. */
+/** Covers the socket, its handle and the shard's state. An idle connection has no receive buffer or chunk. */
 const maxIdleKb = 32;
 
-test(`${idleCount} idle and ${busyCount} busy connections on one node, and nothing acknowledged is lost`, async (t) => {
+test(`a node serves ${idleCount} idle and ${busyCount} busy connections without losing acknowledged records`, async (t) => {
   const node = await startMillrace({ properties: { 'num.io.threads': '2' } }, t);
   await createTopic(node.port, 'busy', partitions);
   const before = await settledMb(node.pid);

@@ -16,7 +16,7 @@ export interface BusyReport {
   readonly acknowledged: readonly number[];
   /** Errors and lost connections. */
   readonly failures: readonly string[];
-  /** Idle connections that got one more response at the end. */
+  /** The number of idle connections that were still served at the end. */
   readonly stillServed: number;
 }
 

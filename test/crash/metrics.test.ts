@@ -46,7 +46,7 @@ async function untilHealth(port: number, status: number, reasons: readonly strin
   }, `${status} for the reasons: ${reasons.join()}`);
 }
 
-test('a private API is counted under its own name, and not under its carrier', async (t) => {
+test('a private API is counted under its own name, not under the API that carries it', async (t) => {
   const { node, port } = await embedded(t);
   await using client = await connect({ bootstrap: `127.0.0.1:${node.port}` });
   const to = { node: (await client.admin.nodes())[0]! };
@@ -301,7 +301,7 @@ test('a schema topic that can expire shows in the metrics and in status until it
   assert.doesNotMatch(await millrace.run('status'), /_schemas/);
 });
 
-test('healthz: 200 while all is well, 503 while a shard is stuck, and 200 again', async (t) => {
+test('healthz: returns 503 while a shard is stuck, and 200 before and after', async (t) => {
   const { node, port } = await embedded(t);
   const well = await untilHealth(port, 200, []);
   assert.equal(well.status, 'ok');

@@ -1,4 +1,4 @@
-/** Two clusters of three nodes with real files, whose nodes are killed and cut off while one mirrors the other. */
+/** One three-node cluster mirrors another on real files, while their nodes are killed and partitioned. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -81,7 +81,7 @@ test('a mirror', async (t) => {
     );
   });
 
-  await t.test('keeps the records that an unclean election loses at the source, also through a restart', async () => {
+  await t.test('keeps the records that an unclean election loses at the source, even across a restart', async () => {
     const configs = { 'min.insync.replicas': 1, 'unclean.leader.election.enable': true };
     await east.createTopics({ lossy: { replicas: 2, configs } });
     await east.produce('lossy', ['both']);

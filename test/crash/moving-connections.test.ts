@@ -1,4 +1,4 @@
-/** Connections move between real threads again and again, under load, and their clients notice nothing. */
+/** Repeatedly moves connections between real threads under load, which must be invisible to clients. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,7 +21,7 @@ import { SeededRandom } from '../support/samples/seeded-random.ts';
 const shards = 3;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 const rounds = byLength(60, 200);
-/** Long enough for a client that renews at 85 % of it on a busy machine. */
+/** Long enough for a client to re-authenticate at 85 % of the session lifetime, even on a busy machine. */
 const sessionMs = 20_000;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
 const certificates = new TrialCertificates();
@@ -100,7 +100,7 @@ test('connections move between threads', { skip }, async (t) => {
     });
   }
 
-  await t.test('a client re-authenticates on the new shard, with the mechanism and principal of the old', async () => {
+  await t.test('a client re-authenticates on the new shard with its original mechanism and principal', async () => {
     await using client = await open('SASL_SSL');
     await client.authenticate(ownAuthentication('PLAIN'));
     await gather(node, 0, 1);

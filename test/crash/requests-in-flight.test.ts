@@ -33,7 +33,7 @@ function isWhole(value: Buffer): boolean {
 
 const node = await EmbeddedNode.start({ after });
 
-test('16 connections with 2,000 one-record requests in flight each, over two shards', async () => {
+test('two shards serve 16 connections that each have 2,000 one-record requests in flight', async () => {
   await createTopic(node.port, 'flood', partitions);
   const before = resourcesInUse(await node.quietStats());
   const clients = await Promise.all(Array.from({ length: 16 }, () => TestConnection.connect(node.port)));

@@ -1,4 +1,7 @@
-/** `node test/crash/run-kill-rounds.ts [--rounds 50] [--seed 9]`: kill -9 under load, kept as a line in results/. */
+/**
+ * `node test/crash/run-kill-rounds.ts [--rounds 50] [--seed 9]` runs kill -9 under load, and appends a line to
+ * results/.
+ */
 import { parseArgs } from 'node:util';
 import { runKillRounds } from '../support/nodes/kill-rounds.ts';
 import { keepRun } from '../support/nodes/recovery-results.ts';

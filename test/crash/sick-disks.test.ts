@@ -22,7 +22,7 @@ import { eventually, until } from '../support/nodes/until.ts';
 
 const mib = 1 << 20;
 const ids = [1, 2, 3];
-/** Only the condition of a disk may change an ISR. */
+/** Long timeouts ensure that only disk health can change an ISR. */
 const patient = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
 const configs = { 'min.insync.replicas': '2', 'segment.bytes': String(mib), 'file.delete.delay.ms': '0' };
 

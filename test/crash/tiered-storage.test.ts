@@ -1,4 +1,4 @@
-/** Two brokers with a tier in a directory. They are killed while they copy, and while they delete. */
+/** Two brokers tier to a directory, and are killed during uploads and deletions. */
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ async function create(name: string, leader: number): Promise<TieredTopic> {
   return new TieredTopic(client, name, store);
 }
 
-/** Null lifts the quota, which outlasts a restart. */
+/** The quota survives a restart. Pass null to remove it. */
 function limitCopies(node: number, bytesPerSecond: string | null): Promise<void> {
   const key = 'remote.log.manager.copy.max.bytes.per.second';
   const change = bytesPerSecond === null ? { remove: [key] } : { set: new Map([[key, bytesPerSecond]]) };
@@ -112,7 +112,7 @@ test('a leader is killed during an upload, and a topic is deleted while it is do
   await limitCopies(2, null);
 });
 
-test('DeleteRecords and retention move the log start through the tier, and a killed node keeps it', async () => {
+test('DeleteRecords and retention advance the log start offset within the tier, and it survives a kill', async () => {
   const topic = await create('expiring', 1);
   for (let round = 0; round < 3; round++) {
     await topic.write(100);
@@ -132,7 +132,7 @@ test('DeleteRecords and retention move the log start through the tier, and a kil
   await topic.assertReadable(300);
 });
 
-test('tiering is turned off only together with the deletion of its segments', async () => {
+test('tiering can be disabled only if the remote segments are deleted too', async () => {
   const topic = await create('disabled', 1);
   await topic.write(100);
   await topic.leftDisk();

@@ -11,7 +11,7 @@ import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
 
 const config = { segmentBytes: 900, indexIntervalBytes: 200 };
 
-/** Each batch has one record. */
+/** Assumes that each batch has one record. */
 async function assertHasNoHole(log: PartitionLog, description: string): Promise<void> {
   for (let offset = 0; offset < log.logEndOffset; ) {
     const read = await readFrom(log, offset);

@@ -1,4 +1,4 @@
-// Objects that Aiven's plugin 1.1.1 wrote (aiven/write-objects.ts). The key pair beside them protects nothing else.
+// Tests objects written by Aiven's plugin 1.1.1 (aiven/write-objects.ts). The key pair next to them is only for tests.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

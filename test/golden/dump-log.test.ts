@@ -122,7 +122,7 @@ test('legacy batches, corrupt batches and torn writes are printed as in Apache K
 test('preallocated and corrupt indexes are printed as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   const log = logWith('indexes');
-  // One batch for each record: the one at offset N has the time 1700000000000 + N.
+  // Each batch has one record, and the record at offset N has timestamp 1700000000000 + N.
   writeLog(log, (await framedRecords('metadata-record')).slice(0, 20));
   const position = (offset: number, at: number): Uint8Array => {
     const entry = Buffer.alloc(8);

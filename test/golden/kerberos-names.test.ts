@@ -16,7 +16,7 @@ const defaultRealm = 'EXAMPLE.COM';
 const oneOf = (...choices: string[]): string => pick(random, choices);
 const signs = ['/', '@', '$', '(', ')', '[', ']', ':', 'g', 'L', 's/', '1', '\\', ' '];
 
-/** The parts of Java's patterns that Millrace refuses at startup, as its manual says. */
+/** The Java regex syntax that Millrace rejects at startup, as documented in the manual. */
 const unsupportedSyntax = /\\[XGN]|\(\?[a-zA-Z-]*[dxU]/;
 
 function randomName(): string {

@@ -16,7 +16,7 @@ export interface Sample {
   [field: string]: SampleValue;
 }
 
-/** One value of `message` in `version`, with the fields of that version only. The same arguments give the same value. */
+/** Builds a deterministic sample of `message`, with only the fields of `version`. */
 export function makeSample(message: Message, version: number, style: SampleStyle): Sample {
   const seed = [...`${message.name} ${version} ${style}`].reduce((sum, c) => Math.imul(sum, 31) + c.charCodeAt(0), 7);
   return new SampleMaker(message, version, style, new SeededRandom(seed)).struct(message.fields, 0);
@@ -173,7 +173,7 @@ export function withDefaults(message: Message, sample: Sample, struct = message.
   return whole;
 }
 
-/** The sample as Kafka's JSON converters take it: bytes in base64, int64 as a plain number, 0.0 for 0. */
+/** Formats the sample for Kafka's JSON converters: bytes in base64, int64 as a plain number, 0.0 for 0. */
 export function sampleToJson(message: Message, sample: Sample, struct = message.name): string {
   const fields = struct === message.name ? message.fields : message.structs.get(struct)!.fields;
   const parts: string[] = [];

@@ -1,4 +1,4 @@
-/** Logs that hold every sort of record in every version, for tools that read logs. */
+/** Logs with every record type in every version, for testing tools that read logs. */
 import { writeFileSync } from 'node:fs';
 import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { writeCoordinatorPrefix, writeMetadataFrame } from '../../engine/protocol/record-frame.ts';

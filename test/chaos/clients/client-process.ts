@@ -8,7 +8,7 @@ const keptCharacters = 4000;
 export interface ClientProcessOptions {
   readonly file: string;
   readonly args: readonly string[];
-  /** A line of standard output, or of standard error. */
+  /** Called for each line of standard output or standard error. */
   line(text: string): void;
   /** Called with the last output if the process exits unexpectedly. */
   died(lastWords: string): void;

@@ -1,4 +1,4 @@
-/** Takes backups in this process, and reads what they hold. */
+/** Takes backups in this process, and reads their contents. */
 import assert from 'node:assert/strict';
 import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
@@ -13,7 +13,7 @@ import { MemoryBucket } from '../../support/worlds/memory-bucket.ts';
 export interface ReadPartition {
   readonly entry: PartitionEntry;
   readonly bytes: Buffer;
-  /** What a consumer with read_committed gets after a restore. */
+  /** The records that a read_committed consumer gets after a restore. */
   readonly committed: readonly ReadRecord[];
 }
 
@@ -50,7 +50,7 @@ export async function readPartitions(
 
 export const textOf = (bytes: Uint8Array | null): string => Buffer.from(bytes ?? []).toString();
 
-/** Backups of a cluster in a bucket in memory, with small segments. */
+/** Backs up a cluster to an in-memory bucket, using small segments. */
 export class Backups {
   readonly bucket = new MemoryBucket();
   readonly place: BackupDestination;
@@ -105,7 +105,7 @@ export class Backups {
   }
 }
 
-/** Records of 1 kB with the keys `from` … in partition 0, about four in a batch. */
+/** Produces 1 kB records to partition 0, about four per batch, with keys counting up from `from`. */
 export async function fill(client: Client, topic: string, count: number, label = 'a', from = 0): Promise<void> {
   await using producer = client.producer({ batchBytes: 4500 });
   const record = (at: number) => ({ topic, partition: 0, key: String(from + at), value: label.padEnd(1000, '.') });

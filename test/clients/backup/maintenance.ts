@@ -126,7 +126,7 @@ test('prune rejects a mistyped location without creating it', async (t) => {
   assert.ok(!existsSync(place));
 });
 
-test('create, list, verify and prune, with a pin', async (t) => {
+test('the commands create, list, verify and prune backups, and respect a pin', async (t) => {
   const place = tempDirFor(t);
   const create = async (more = '') =>
     JSON.parse(await millrace(`backup create --to ${place} --topics kept --format json ${more}`)).id as string;
@@ -162,7 +162,7 @@ test('create, list, verify and prune, with a pin', async (t) => {
   );
 });
 
-test('bad options are refused with their cause', async () => {
+test('invalid options are rejected with the reason', async () => {
   const errors = {
     '--to x --every soon': /not a duration/,
     '--to x --topics a/b': /not a valid topic name/,
@@ -219,7 +219,7 @@ test('prune warns but succeeds if it may not list unfinished uploads', async (t)
   assert.match(notes.join(), /^Warning: .*AccessDenied.*s3:ListBucketMultipartUploads/);
 });
 
-test('prune leaves alone the segments of tiered storage in the same bucket', async () => {
+test('prune does not touch tiered storage segments in the same bucket', async () => {
   const { bucket, place } = new Backups(client, null);
   const name = `orders-${'A'.repeat(22)}/0/${'0'.repeat(20)}-${'A'.repeat(22)}.log`;
   for (const prefix of ['', 'segments/', folders.segments]) await bucket.put(prefix + name, Uint8Array.of(1));

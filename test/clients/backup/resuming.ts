@@ -52,7 +52,7 @@ test('an encrypted backup resumes after kill -9', async (t) => {
   assert.equal((await lines('resumed-again')).replaceAll('resumed-again', 'resumed'), await lines('resumed'));
 });
 
-test('after random interruptions, losses and prunes, a backup equals one that was taken in one go', async (t) => {
+test('after random interruptions, losses and prunes, a backup equals an uninterrupted one', async (t) => {
   const seed = Number(process.env.MILLRACE_SEED ?? 52);
   t.diagnostic(`seed ${seed}`);
   const random = new SeededRandom(seed);
@@ -100,7 +100,7 @@ test('a transaction that is open at a checkpoint stays open in the resumed backu
   await client.admin.createTopic({ name: 'pending', partitions: 3 });
   const identity = await openTransaction(client, 'pending', 'pending');
   await fill(client, 'pending', 60);
-  // The first interruption leaves a part of the partition, and the second all of it.
+  // The partition is partly copied at the first interruption, and fully copied at the second.
   const backups = new Backups(client, ['pending']);
   assert.ok(await interrupt(backups, 1));
   backups.bucket.fault = (call, key) => (call === 'put' && key.startsWith(folders.backups) ? 'full' : null);

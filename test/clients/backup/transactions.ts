@@ -54,7 +54,7 @@ async function transact(client: Client, topic: string, id: string, goesOn: (coun
   }
 }
 
-/** These producers keep their epoch, so nothing in a batch tells which transaction it belongs to. */
+/** These producers never bump their epoch, so a batch does not identify its transaction. */
 export async function transactionsAreWhole(connect: () => Promise<Client>, backupCount: number): Promise<void> {
   await using client = await connect();
   await client.admin.createTopic({ name: 'ledger', partitions: partitions.length });

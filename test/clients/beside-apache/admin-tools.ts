@@ -135,7 +135,7 @@ test('ConfigCommand describes and alters brokers', async (t) => {
   assert.doesNotMatch(await run('--describe', ...one), /message\.max\.bytes/);
 });
 
-test('DeleteRecordsCommand moves the start of a log', async (t) => {
+test('DeleteRecordsCommand advances the log start offset', async (t) => {
   if (!requireApacheKafka(t)) return;
   await nodes.same(tool.topics, ['--create', '--topic', 'cut']);
   await nodes.same(tool.consoleProducer, ['--topic', 'cut'], { input: 'a\nb\nc\nd\n' });

@@ -38,7 +38,7 @@ test('an ApiVersions request that is too new gets a response, and other unsuppor
     return client;
   };
   const response = await (await connect()).exchange(apiKey.ApiVersions, 99, new Uint8Array(0));
-  // Error code, one API: ApiVersions, 0 to 5.
+  // The error code, followed by a single API: ApiVersions, versions 0 to 5.
   assert.equal(response.toString('hex'), '002300000001001200000005');
   const refused = [
     [apiKey.GetTelemetrySubscriptions, 0],

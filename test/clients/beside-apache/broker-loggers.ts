@@ -64,7 +64,7 @@ function alter(wire: TestConnection, [resourceName, changes, validateOnly]: (typ
 }
 
 for (const port of ['port', 'controllerPort'] as const) {
-  test(`loggers are described and changed alike, through the ${port}`, async (t) => {
+  test(`loggers are described and altered as in Apache Kafka, through the ${port}`, async (t) => {
     if (!requireApacheKafka(t)) return;
     // Apache Kafka's controller fails with UNKNOWN_SERVER_ERROR if the level is null.
     const isNullLevel = ([, operation, value]: Change): boolean => operation === set && value === null;

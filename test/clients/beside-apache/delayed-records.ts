@@ -1,4 +1,4 @@
-/** Java's producer and consumer with delayed records, which only our broker has. */
+/** Tests Java's producer and consumer with delayed records, a Millrace-only feature. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../../client/client.ts';
@@ -26,7 +26,7 @@ test("Java's consumer skips delayed records, and gets each when it is due", asyn
   await send({ last: 0 });
   for (const level of ['read_committed', 'read_uncommitted']) {
     const flags = ['--from-beginning', '--max-messages', '3', '--group', level, '--isolation-level', level];
-    // One batch in each response, so that some responses have no record.
+    // Fetch one batch per response, so that some responses contain no records.
     const small = ['--command-property', 'max.partition.fetch.bytes=1'];
     assert.equal(await tools.output(tool.consoleConsumer, [...common, ...flags, ...small]), 'plain\ndue\nlast\n');
     assert.equal((await groupOffsets(client, level))[0]!.offset, 6);

@@ -1,4 +1,4 @@
-/** Commands for consumer groups: ours print what Apache Kafka's print, on its broker and on ours. */
+/** Checks that our consumer group commands print the same as Apache Kafka's, against both brokers. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -19,7 +19,7 @@ const replace: NonNullable<Comparison['replace']> = [
   [/(errors\.\w+): .*/g, '$1'],
   [/(command failed due to )(This server|This broker) .*/g, '$1…'],
   [/^Error: (The group id does not exist|There is no such group)\.$/gm, 'Error: …'],
-  // Apache Kafka logs these.
+  // Apache Kafka sends these lines to its logger.
   [/^New offset .*\n/gm, ''],
   [/(\(127\.0\.0\.1):\d+/g, '$1'],
 ];
@@ -44,7 +44,7 @@ async function compareOnBoth(
   }
 }
 
-/** Two topics with ten records in each of two partitions, and two groups that have read some of them. */
+/** Creates two topics, each with two partitions of ten records, and two groups that have consumed some of them. */
 async function fill(client: Client): Promise<undefined> {
   await using producer = client.producer();
   for (const topic of ['orders', 'a-topic-with-a-long-name']) {
@@ -133,7 +133,7 @@ test('groups without members are listed, described, reset and deleted as by Apac
   );
 });
 
-/** Two members, one of them static, with their partitions. */
+/** Joins two members, one of them static, and waits for their assignments. */
 async function join2(client: Client, t: TestContext): Promise<undefined> {
   await client.admin.createTopic({ name: 'shared', partitions: 3 });
   const settings = { topics: ['shared'], group: 'busy' };
@@ -157,7 +157,7 @@ test('group members are shown as in Apache Kafka, and an active group cannot be 
   );
 });
 
-/** Groups that are stable, moving partitions, partly of the classic protocol, or empty. */
+/** Creates a stable, a reconciling, a mixed-protocol and an empty group. */
 async function joinNewProtocol(client: Client): Promise<() => Promise<void>> {
   for (const topic of ['wide', 'narrow']) await client.admin.createTopic({ name: topic, partitions: 3 });
   const members: ConsumerMember[] = [];
@@ -170,7 +170,7 @@ async function joinNewProtocol(client: Client): Promise<() => Promise<void>> {
   const owner = await enter('moving', 'a');
   await untilShared([owner], 6);
   const next = await enter('moving', 'b');
-  // The coordinator asks the owner to give partitions up, but it keeps them.
+  // The coordinator asks the owner to revoke partitions, but the owner keeps them.
   while (owner.partitionCount === 6) await Promise.all([next.beat(), owner.beat()]);
   await untilShared([await enter('mixed', 'a')], 6);
   const reader = client.reader({ topics: ['wide'], group: 'mixed' });
@@ -183,7 +183,7 @@ async function joinNewProtocol(client: Client): Promise<() => Promise<void>> {
   };
 }
 
-test("groups of the consumer protocol are shown as Apache Kafka's command shows them", async (t) => {
+test('consumer protocol groups are shown as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth(
     [

@@ -1,10 +1,10 @@
-/** Commands that write and read records: ours print what Apache Kafka's print, on its broker and on ours. */
+/** Checks that our producer and consumer commands print the same as Apache Kafka's, against both brokers. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { compareCommands, type Line } from '../../support/apache/same-command.ts';
 import { nodes } from './pair.ts';
 
-/** Lines without `--bootstrap-server`: each is run against both brokers. */
+/** Runs each command line against both brokers, adding `--bootstrap-server`. */
 async function compareOnBoth(lines: readonly Line[]): Promise<void> {
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await compareCommands(nodes.tools, lines, { more: ['--bootstrap-server', bootstrap], replace });
@@ -18,7 +18,7 @@ function compareOffline(lines: readonly Line[]): Promise<void> {
 
 const replace: readonly (readonly [RegExp, string])[] = [
   [/\d{13}/g, 'TIME'],
-  // An advertisement for a setting that our consumers do not have.
+  // This notice recommends a setting that our consumers do not have.
   [/^The consumer rebalance protocol .*\n/gm, ''],
   [/^Error processing message, .*\n/gm, ''],
 ];

@@ -1,4 +1,4 @@
-/** The commands for share groups: ours print what Apache Kafka's print, on its broker and on ours. */
+/** Checks that our share group commands print the same as Apache Kafka's, against both brokers. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -138,7 +138,7 @@ test('kafka-groups and kafka-configs support share groups and streams groups', a
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });
     await client.admin.createTopic({ name: 'of-all-types', partitions: 1 });
-    // Apache Kafka's coordinator hears of a topic a moment after its creation.
+    // Apache Kafka's coordinator learns of a new topic after a short delay.
     const start = { topic: 'of-all-types', partition: 0, offset: 0 };
     await until(() => setShareGroupOffsets(client, 'a-share-group', [start]).then(() => true, falseIfUnknown));
     await joinAsStreams(client, 'a-streams-group', 'of-all-types');

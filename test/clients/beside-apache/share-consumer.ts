@@ -1,4 +1,4 @@
-/** Our share consumer does the same on Apache Kafka's broker and on ours. */
+/** Checks that our share consumer behaves the same against Apache Kafka and Millrace. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../../cli/millrace/main.ts';
@@ -16,7 +16,7 @@ import { nodes } from './pair.ts';
 
 const brokers = () => [nodes.theirs, nodes.ours];
 
-/** A topic with one batch in each partition, and a group of the same name that begins at its first record. */
+/** Creates a topic with one batch per partition, and a group of the same name that starts at the first record. */
 async function fill(client: Client, name: string, partitions: number, count: number): Promise<void> {
   const set = new Map([['share.record.lock.duration.ms', '60000']]);
   await alterConfigs(client, { type: resourceType.group, name }, { set });

@@ -1,4 +1,4 @@
-/** The same requests to the coordinators of share groups, ours and Apache Kafka's: responses and records agree. */
+/** Sends the same requests to Millrace's and Apache Kafka's share coordinators, and compares responses and records. */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -135,7 +135,7 @@ function randomWrite(random: SeededRandom, from: number): object {
   return { startOffset, stateBatches, deliveryCompleteCount: random.below(9) - 1 };
 }
 
-test(`random requests to the share coordinator, MILLRACE_SEED=${firstSeed}`, async (t) => {
+test(`random share coordinator requests match Apache Kafka, MILLRACE_SEED=${firstSeed}`, async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(1, 20); seed++) {
     await compare(t, `state-${seed}`, async (witness) => {
@@ -165,7 +165,7 @@ test(`random requests to the share coordinator, MILLRACE_SEED=${firstSeed}`, asy
   }
 });
 
-/** Members come and go, topics change, and an administrator resets and deletes. */
+/** Members join and leave, topics change, and an administrator runs resets and deletions. */
 async function groupScenario(witness: ShareWitness, random: SeededRandom, memberCount: number): Promise<void> {
   const { groupId } = witness;
   witness.hidesAssignments = memberCount > 1;
@@ -200,7 +200,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
     () => member(() => ({ memberEpoch: -1 })),
     () => witness.ask('ShareGroupDescribe', { groupIds: [groupId], includeAuthorizedOperations: true }),
     () => {
-      // For a partition that a topic does not have, Apache Kafka gives the same response, but only after half a minute.
+      // For an unknown partition, Apache Kafka gives the same response, but only after half a minute.
       const known = (name: string) =>
         partitions().filter((index) => index < (witness.topics.get(name)?.partitions ?? 9));
       const named = someNames().map((topicName) => ({ topicName, partitions: [...new Set([0, ...known(topicName)])] }));
@@ -214,7 +214,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
     },
     async () => {
       await empty();
-      // Apache Kafka records a topic for ever as being initialised if none of its named partitions exists.
+      // Apache Kafka leaves a topic in the initializing state forever if none of the requested partitions exists.
       const starts = () =>
         [...new Set([0, ...partitions()])].map((partitionIndex) => ({
           partitionIndex,
@@ -229,7 +229,7 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
   for (let step = 0; step < 70; step++) await steps[random.below(steps.length)]!();
 }
 
-test(`random scenarios of share groups, MILLRACE_SEED=${firstSeed}`, async (t) => {
+test(`random share group scenarios match Apache Kafka, MILLRACE_SEED=${firstSeed}`, async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
     await compare(t, `scenario-${seed}`, (witness) =>

@@ -46,7 +46,7 @@ function prepare(t: TestContext, name: string, configs: Record<string, string> =
       members.push(new ShareMember(wire.call.bind(wire), name, memberId, topicId));
     }
     assert.equal(await members[0]!.take(longTimeouts), '0-0x1');
-    // The last one stays, so that the leader does not read the state again when the others have closed their sessions.
+    // The last member stays, so that the leader does not reload the state when the others close their sessions.
     for (const member of members.slice(1)) await member.fetch();
     return { node, members };
   });
@@ -63,7 +63,7 @@ async function same<Response>(
   return ours!;
 }
 
-/** Apache Kafka leaves out the texts of some errors. */
+/** Omits error messages, because Apache Kafka leaves some of them out. */
 function summary({ errorCode, acquisitionLockTimeoutMs, responses }: ShareFetchResponse): unknown {
   const partitions = responses.flatMap((topic) => topic.partitions);
   const told = partitions.map((one) => `${one.partitionIndex} ${rangesOf(one)} ${errorName(one.acknowledgeErrorCode)}`);

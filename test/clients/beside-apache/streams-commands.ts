@@ -1,4 +1,4 @@
-/** `kafka-streams-groups.sh`: ours prints what Apache Kafka's prints, on its broker and on ours. */
+/** Checks that our `kafka-streams-groups.sh` prints the same as Apache Kafka's, against both brokers. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ function compare(bootstrap: string, lines: readonly string[]): Promise<void> {
       [/(errors\.\w+): .*/g, '$1'],
       [/^Error: (The group id does not exist|There is no such group)\.$/gm, 'Error: …'],
       [/java\.util\.concurrent\.ExecutionException: /g, ''],
-      // Apache Kafka logs these.
+      // Apache Kafka sends these lines to its logger.
       [/^New offset .*\n/gm, ''],
     ],
   });
@@ -44,7 +44,7 @@ async function beat(client: Client, thread: StreamsThread, more = {}): Promise<v
   thread.follow();
 }
 
-/** An application that has read a part of its input, with a thread that has all tasks. */
+/** Simulates an application that has consumed part of its input, with one thread that owns all tasks. */
 async function application(client: Client, groupId: string): Promise<StreamsThread> {
   const between = `${groupId}-by-word-repartition`;
   const subtopologies = [

@@ -1,4 +1,4 @@
-/** Commands for topics and their partitions: ours print what Apache Kafka's print, on its broker and on ours. */
+/** Checks that our topic and partition commands print the same as Apache Kafka's, against both brokers. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { nodes } from './pair.ts';
 const recordTimeMs = Date.now();
 const home = makeTempDir('millrace-topic-commands-');
 
-/** Lines without `--bootstrap-server`: each is run against both brokers. */
+/** Runs each command line against both brokers, adding `--bootstrap-server`. */
 async function compareOnBoth(lines: readonly Line[], comparison: Comparison = {}): Promise<void> {
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await informed(bootstrap);
@@ -53,7 +53,7 @@ async function makeRecords(topic: string): Promise<void> {
   }
 }
 
-test('kafka-delete-records', async (t) => {
+test("kafka-delete-records matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await makeRecords('to-delete');
   const texts = {
@@ -92,7 +92,7 @@ const describing: Comparison = {
   ],
 };
 
-test('kafka-topics', async (t) => {
+test("kafka-topics matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([
     'kafka-topics --create --topic one@ --partitions 3 --config retention.ms=1000 --config cleanup.policy=compact,delete',
@@ -160,7 +160,7 @@ test('kafka-topics', async (t) => {
   ]);
 });
 
-test('kafka-configs of topics, brokers, groups and subscriptions', async (t) => {
+test("kafka-configs matches Apache Kafka's for topics, brokers, groups and subscriptions", async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([
     'kafka-topics --create --topic configured@ --config retention.ms=1000',
@@ -194,7 +194,7 @@ test('kafka-configs of topics, brokers, groups and subscriptions', async (t) => 
   ]);
 });
 
-test('kafka-configs of users, clients and addresses', async (t) => {
+test("kafka-configs matches Apache Kafka's for users, clients and IPs", async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([
     'kafka-configs --alter --user someone@ --add-config producer_byte_rate=1024',
@@ -235,7 +235,7 @@ test('kafka-configs rejects invalid arguments', async (t) => {
   ]);
 });
 
-test('kafka-get-offsets', async (t) => {
+test("kafka-get-offsets matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await makeRecords('to-look-up');
   await compareOnBoth([
@@ -257,7 +257,7 @@ test('kafka-get-offsets', async (t) => {
   ]);
 });
 
-test('kafka-log-dirs and kafka-broker-api-versions', async (t) => {
+test("kafka-log-dirs and kafka-broker-api-versions match Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await makeRecords('to-measure');
   const sortPartitions = (found: string): string =>
@@ -277,7 +277,7 @@ test('kafka-log-dirs and kafka-broker-api-versions', async (t) => {
   await compareOffline(['kafka-log-dirs --topic-list a', 'kafka-log-dirs --describe --broker-list one']);
 });
 
-test('kafka-client-metrics', async (t) => {
+test("kafka-client-metrics matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   await compareOnBoth([
     'kafka-client-metrics --alter --name wanted@ --interval 1000 --metrics a,b --match client_id=x',

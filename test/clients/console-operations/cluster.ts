@@ -56,7 +56,7 @@ export const bootstrap = `127.0.0.1:${places[0].port}`;
 export const client = await connect({ bootstrap });
 export const millrace = new MillraceHere(bootstrap);
 
-/** As nginx with `location /kafka/ { proxy_pass http://host:port/; }`. */
+/** Behaves like nginx with `location /kafka/ { proxy_pass http://host:port/; }`. */
 const proxy = createServer((incoming, outgoing) => {
   const { url = '', method, headers } = incoming;
   if (!url.startsWith('/kafka/')) return void outgoing.writeHead(502).end();

@@ -10,7 +10,9 @@ import { authorizationOf, root, type User } from './cluster.ts';
 let browser: Promise<Browser | null> | undefined;
 after(async () => (await browser)?.close());
 
-/** A test in a new page of this user. No script may fail, and no request may leave the proxy's path. */
+/**
+ * Declares a test that runs in a new page as `user`. It fails on script errors and requests outside the proxy's path.
+ */
 export function inBrowser(
   title: string,
   user: User,
@@ -31,7 +33,7 @@ export function inBrowser(
   });
 }
 
-/** The page does not scroll sideways on a phone. */
+/** Takes a screenshot, and checks that the page does not scroll horizontally on a phone. */
 export async function look(page: Page, name: string): Promise<void> {
   await picture(page, name);
   await page.setViewportSize({ width: 380, height: 800 });

@@ -1,6 +1,6 @@
 /**
- * Every failed record is listed, replayed and purged as model.ts says. `MILLRACE_SEEDS=100-200` runs a range of seeds,
- * and `MILLRACE_MINUTES=20` runs seeds for that long.
+ * Checks listing, replaying and purging against model.ts. `MILLRACE_SEEDS=100-200` runs a range of seeds, and
+ * `MILLRACE_MINUTES=20` runs seeds for that long.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,7 +22,7 @@ const properties = {
   'log.segment.delete.delay.ms': '0',
 };
 
-test('dead letters are listed, replayed and purged as the model says', { timeout: Infinity }, async (t) => {
+test('listing, replaying and purging dead letters matches the model', { timeout: Infinity }, async (t) => {
   const node = await EmbeddedNode.start(t, { properties });
   await using client = await connect({ bootstrap: `127.0.0.1:${node.port}` });
   const endMs = performance.now() + 60_000 * Number(minutes ?? Infinity);

@@ -1,6 +1,8 @@
-/** What `millrace dlq` must do, in terms of the records that really failed. It knows no hashes and no timestamps. */
+/** A reference model of `millrace dlq`, based on the records that really failed. It uses no hashes or timestamps. */
 
-/** `copies` and `bare` are share groups, with and without copies in their letters. Each kind has its own target. */
+/**
+ * `copies` and `bare` are share groups whose dead letters do and do not copy the record. Each kind has its own target.
+ */
 export const kinds = ['copies', 'bare', 'retry'] as const;
 export type Kind = (typeof kinds)[number];
 
@@ -11,7 +13,7 @@ export interface Failure {
   /** The position at which the record failed. A recreated topic reuses positions. */
   readonly place: string;
   isStored: boolean;
-  /** A producer wrote its letter, which names a topic that does not feed the dead-letter topic. */
+  /** Whether a producer forged the dead letter, naming a topic that does not feed the dead-letter topic. */
   readonly isForged: boolean;
 }
 
@@ -19,7 +21,7 @@ export interface Letter {
   readonly failure: Failure;
   readonly partition: number;
   readonly offset: number;
-  /** Steps of the model's clock. */
+  /** Logical times on the model's clock. */
   readonly writtenAt: number;
   replayedAt: number | null;
 }
@@ -33,7 +35,7 @@ export interface Selection {
 export const placeOf = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>): string =>
   `${partition}:${offset}`;
 
-/** Returns null if it cannot be decided: the source has lost the record, and the letters and their copies are equal. */
+/** Returns null if undecidable, which happens when the source record is gone and both dead letters are identical. */
 function isSameRecord(a: Letter, b: Letter): boolean | null {
   if (a === b) return true;
   const [first, second] = (a.writtenAt < b.writtenAt ? [a, b] : [b, a]).map(({ failure }) => failure);
@@ -89,7 +91,9 @@ export class LetterModel {
     return outcome;
   }
 
-  /** Returns how many letters are deleted. What was replayed stays so when its duplicate is deleted. */
+  /**
+   * Returns the number of deleted dead letters. A dead letter stays marked as replayed when its duplicate is deleted.
+   */
   purge(onlyReplayed: boolean): number {
     const before = this.letters;
     const times = before.map((letter) => this.replayedAt(letter));

@@ -1,4 +1,4 @@
-/** A real topic with its consumer, which fails at records on request. */
+/** A real topic and its consumer, which can be made to fail on records. */
 import assert from 'node:assert/strict';
 import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
@@ -15,7 +15,7 @@ export const textOf = (bytes: Uint8Array | null): string => String(Buffer.from(b
 
 export interface Application {
   fails(): boolean;
-  /** Resolves when the letter is written. */
+  /** Resolves when the dead letter is written. */
   failed(failure: Failure, partition: number): Promise<void>;
 }
 
@@ -29,7 +29,7 @@ export class TrialQueue {
   private readonly client: Client;
   private readonly producer: Producer;
   private readonly deadLetterTopic: string;
-  /** The values that the consumer has yet to get, and those that it got and the topic still has. */
+  /** The values not yet consumed, and the consumed values that are still in the topic. */
   private unread: string[] = [];
   private read: string[] = [];
   private failures: Failure[] = [];
@@ -97,7 +97,7 @@ export class TrialQueue {
     this.unread.push(value);
   }
 
-  /** The topic has each expected record once, and no other. */
+  /** Checks that the topic contains exactly the expected records. */
   async check(): Promise<void> {
     if (!this.exists) return;
     const expected = [...this.read, ...this.unread].sort();
@@ -108,7 +108,7 @@ export class TrialQueue {
     assert.deepEqual(found.map(({ value }) => textOf(value)).sort(), expected, `the records of ${this.name}`);
   }
 
-  /** The consumer gets all unread records. */
+  /** Consumes all unread records. */
   async work(application: Application): Promise<void> {
     if (this.kind === 'retry') return this.workOnRetries(application);
     await using consumer = this.client.shareConsumer({ group: this.name, topics: [this.name], fetchWaitMs: 10 });
@@ -132,7 +132,7 @@ export class TrialQueue {
         this.take(record);
         if (!application.fails()) continue;
         const { offset } = await this.retry(record);
-        // A replayed record starts a new count, so it gets its pause once more.
+        // A replay resets the delivery count, so the record goes through its backoff again.
         const hasFailed = record.headers.some(({ key }) => key === '__dlq.errors.delivery.count');
         if (hasFailed) await application.failed(this.failureOf(record, offset), record.partition);
         else this.expect(textOf(record.value));

@@ -1,4 +1,4 @@
-/** One random history on a real broker. After each step the letters and the topics are compared with the model. */
+/** Runs one random history on a real broker, comparing dead letters and topics with the model after each step. */
 import assert from 'node:assert/strict';
 import type { Client } from '../../../client/client.ts';
 import { purgeDeadLetters, replayDeadLetters } from '../../../client/dead-letter-replay.ts';
@@ -106,7 +106,7 @@ export class LetterTrial {
     await queue.expire();
   }
 
-  /** Writes a duplicate letter, like a new leader that does not know that the letter was already written. */
+  /** Writes a duplicate dead letter, as a new leader would if it did not know about the first. */
   private async duplicate(): Promise<void> {
     const candidates = this.model.letters.filter(({ failure }) => failure.isStored);
     if (candidates.length === 0) return;
@@ -116,7 +116,7 @@ export class LetterTrial {
     this.count('duplicates');
   }
 
-  /** The letter of one group names the topic of another. */
+  /** Forges a dead letter for one group that names another group's topic. */
   private async forge(): Promise<void> {
     const [partition, offset] = [pick(this.random, partitions), this.ends[0] + this.ends[1]];
     const victim = this.queueOf('bare').name;

@@ -1,4 +1,4 @@
-/** `broker.clock.advance` lets hours pass; no test here waits for them. */
+/** Uses `broker.clock.advance` to skip hours without waiting. */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';

@@ -10,7 +10,7 @@ import { runCommand } from '../../support/nodes/run-command.ts';
 
 const millrace = join(import.meta.dirname, '../../../bin/millrace.js');
 
-test('rules, verbs and the clock are served on loopback, and bad requests name their cause', async (t) => {
+test('fault rules, actions and the clock are served on loopback, and bad requests get a clear error', async (t) => {
   const args = [millrace, 'start', '--faults', '--nodes', '2', '--port', '0', '--json'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'ignore'] });
   t.after(() => child.kill('SIGKILL'));

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '../../..');
 const page = readFileSync(join(root, 'docs/getting-started/embedding.md'), 'utf8');
 
 for (const section of ['Faults', 'Time']) {
-  test(`the program in the section ${section}`, async () => {
+  test(`the program in the section ${section} runs`, async () => {
     const program = page.split(`\n## ${section}\n`)[1]?.match(/```js\n(.*?)```/s)?.[1];
     assert.match(program ?? '', /assert\.equal/);
     // Within the repository, the package can import itself by its name.

@@ -25,7 +25,7 @@ async function createTopic(client: Client, name: string, leader: number): Promis
   await cluster.faults.moveLeader(name, 0, { to: leader });
 }
 
-/** The error codes by partition; null if the connection was closed. */
+/** Returns the error codes by partition, or null if the connection was closed. */
 async function produce(client: Client, node: number, places: readonly (readonly [string, number])[]) {
   const topicData = [...Map.groupBy(places, ([topic]) => topic)].map(([name, own]) => ({
     name,
@@ -108,7 +108,7 @@ test("concurrent requests to several nodes do not exceed a rule's use count", as
   assert.deepEqual([failed.length, fault.count], [25, 25]);
 });
 
-test('an error reaches a partition that only the fetch session names, and the others get their records', async () => {
+test('an error is injected for a partition that is only in the fetch session, and the others get their records', async () => {
   await using client = await clientOf('reader');
   await createTopic(client, 'fetched', 1);
   const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: 1 << 20 }));
@@ -154,7 +154,7 @@ test('a catch-all rule spares replication and the helpers, and survives a restar
   await fault.triggered;
 });
 
-test('waiting for a rule that is removed unused is an error', async () => {
+test('waiting for a rule fails if the rule is removed before it fires', async () => {
   const fault = cluster.faults.add({ api: 'EndTxn', effect: 'lose-response' });
   const rejected = assert.rejects(fault.triggered, /was removed before a request matched it/);
   fault.remove();

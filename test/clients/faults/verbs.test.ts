@@ -1,4 +1,4 @@
-/** Leaders, coordinators, members and the network of an embedded cluster, disturbed on purpose. */
+/** Injects faults into the leaders, coordinators, group members and network of an embedded cluster. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Consumer } from '@platformatic/kafka';

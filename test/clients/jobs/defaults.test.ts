@@ -1,4 +1,4 @@
-/** The job queue with nothing configured, in the situations that could lose a job or hide a failure. */
+/** Tests the job queue's defaults in situations that could lose a job or hide a failure. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, type TestContext, test } from 'node:test';

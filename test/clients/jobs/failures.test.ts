@@ -1,4 +1,4 @@
-/** Jobs on three brokers, while workers are stopped and killed and brokers are killed, against the model. */
+/** Checks jobs on three brokers against the model, while workers are stopped or killed and brokers are killed. */
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,10 @@ import { badJobs, type Run, violations } from './model.ts';
 
 const [stepCount, jobsPerStep] = byLength([3, 2000], [25, 4000]);
 const [nodes, partitions, concurrency] = [3, 6, 20];
-/** A worker has the running jobs, and for each leader the outcomes in flight and those that wait for the next request. */
+/**
+ * A worker can lose its running jobs plus, for each leader, the outcomes in flight and those queued for the next
+ * request.
+ */
 const maxUnstored = concurrency * (1 + 2 * nodes);
 
 async function startWorker(brokers: string, file: string, timeoutMs = Number.POSITIVE_INFINITY) {
@@ -37,7 +40,7 @@ async function startWorker(brokers: string, file: string, timeoutMs = Number.POS
   await once(child, 'message');
   return {
     hasCrashed: () => child.signalCode !== null,
-    /** Resolves to the runs in its log. */
+    /** Resolves to the runs in the worker's log. */
     async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<Run[]> {
       child.kill(signal);
       assert.deepEqual(await exited, signal === 'SIGKILL' ? [null, signal] : [0, null]);

@@ -1,4 +1,4 @@
-/** What `add` and `work` of `millrace/queue` do on one broker. */
+/** Tests `add` and `work` from `millrace/queue` on one broker. */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -159,7 +159,7 @@ test('a job that outlasts the close timeout is aborted and goes to the next work
   assert.equal(next.data, 1);
 });
 
-test('an idle worker takes the jobs behind a slow one, in whichever partition they are', async (t) => {
+test('an idle worker takes the jobs behind a slow job, in any partition', async (t) => {
   const queue = await queueFor<string>(t, 'shared', { partitions: 2 });
   const gate = Promise.withResolvers<void>();
   const runs: string[] = [];

@@ -1,4 +1,4 @@
-/** What must be true of the runs of a queue's jobs, whatever happened to workers and brokers. */
+/** The invariants of a queue's job runs, which must hold despite worker and broker failures. */
 
 export interface Run {
   readonly job: number;
@@ -7,7 +7,7 @@ export interface Run {
   /** On the clock that all processes share. */
   readonly startedNs: bigint;
   outcome: 'running' | 'returned' | 'threw';
-  /** Its worker reported the loss of its lock, or was killed before the outcome could be stored. */
+  /** Whether the worker lost the job's lock, or was killed before the outcome could be stored. */
   isInterrupted: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The coordinator of a mirror, from its creation to a promotion and a failback. Each test builds on those before it. */
+/** Tests the mirror coordinator from creation to promotion and failback. Each test builds on the previous ones. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -89,7 +89,7 @@ async function prepare(request: Partial<PromotionRequest> = {}): Promise<Promoti
   });
 }
 
-/** Repeats the request until there are only blockers that match, or with null, none. */
+/** Retries until all blockers match `blocker`, or until there are none if it is null. */
 function blockedBy(blocker: RegExp | null, request: Partial<PromotionRequest> = {}): Promise<PromotionCheck> {
   return eventually(async () => {
     const check = await prepare(request);

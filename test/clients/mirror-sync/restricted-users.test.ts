@@ -1,4 +1,4 @@
-/** What the commands conclude when ACLs hide topics and groups. */
+/** Tests the mirror commands when ACLs hide topics and groups. */
 import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -64,7 +64,7 @@ export class Site implements AsyncDisposable {
   readonly node: Millrace;
   readonly client: Client;
   readonly millrace: MillraceHere;
-  /** The flags with which another site mirrors this one. */
+  /** The flags that another site uses to mirror this one. */
   readonly asSource: string;
 
   private constructor(node: Millrace, client: Client, asSource: string) {

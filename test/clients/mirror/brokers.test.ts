@@ -24,7 +24,7 @@ const properties = {
   'broker.heartbeat.interval.ms': 300,
 };
 
-/** Adds a record to each of the three partitions. The group has the name of the topic. */
+/** Adds a record to each of the three partitions. The group is named after the topic. */
 async function advance(topic: string, offset: number): Promise<void> {
   const partitions = [0, 1, 2];
   await east.produce(
@@ -38,7 +38,7 @@ async function advance(topic: string, offset: number): Promise<void> {
   );
 }
 
-/** The mirror has the name of its topic. */
+/** The mirror is named after its topic. */
 async function mirrorTo(t: TestContext, address: string, topic: string, replicas: number) {
   const [local, millrace] = [await connect({ bootstrap: address }), new MillraceHere(address)];
   t.after(() => local.close());

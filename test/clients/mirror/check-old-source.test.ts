@@ -1,4 +1,6 @@
-/** `millrace mirror check` against a scripted broker with old API versions, and in the long form against real ones. */
+/**
+ * Runs `millrace mirror check` against a scripted broker with old API versions, and in long runs against real brokers.
+ */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { connect } from '../../../client/client.ts';
@@ -42,7 +44,7 @@ function oldBroker(fetchVersion: number): Promise<ScriptedBroker> {
   });
 }
 
-test('what Kafka 2.1 cannot report is unknown, not absent', async () => {
+test('information that Kafka 2.1 cannot report is shown as unknown, not absent', async () => {
   await using source = await oldBroker(10);
   const printed = await millrace.run(`mirror check --from ${source.bootstrap} --topics .* --acls`, 1);
   for (const line of [

@@ -73,7 +73,7 @@ test('the first offsets do not wait for the refresh interval', async () => {
   await until(async () => (await groupOffsets(local, 'early'))[0]?.offset === 2);
 });
 
-test('an open mirrored transaction is not hanging', async () => {
+test('an open mirrored transaction is not reported as hanging', async () => {
   await east.createTopics({ open: { partitions: 3 } });
   await openTransaction(source, 'open', 'open');
   await atWest.run(`mirror create open ${from} --topics open`);
@@ -288,7 +288,7 @@ longTest(
     assert.match(await atRestored.run('mirror status'), /has no mirror/);
     await restored.produce('saved', [{ value: 'b', partition: 0 }]);
     assert.deepEqual(await valuesIn(restored, 'saved', { committed: true }), ['a', 'b']);
-    // The restored topic lacks what the source got later, so a new mirror must not take it for a promoted one.
+    // The restored topic lacks the source's later records, so a new mirror must not treat it as promoted.
     await atRestored.run(`mirror create saved ${often} --topics saved`, 1);
     assert.match(
       await atRestored.run('mirror promote saved --quiet-period 0s', 1),

@@ -30,7 +30,7 @@ after(async () => {
 const millrace = new MillraceHere(target.nodes[0]!.address);
 const home = makeTempDir('millrace-mirror-');
 
-/** A mirror of the one topic of the same name, which has three partitions and three records in the first. */
+/** Mirrors a single topic of the same name, with three partitions and three records in partition 0. */
 async function mirrored(name: string, flags = ''): Promise<void> {
   await source.createTopics({ [name]: { partitions: 3 } });
   await write(name, ['a', 'b', 'c']);
@@ -78,7 +78,7 @@ test('invalid commands report the cause and store nothing', async () => {
   assert.deepEqual(await jsonOf('mirror status'), []);
 });
 
-test('a mirror is altered, paused and resumed, also by several commands at once', async () => {
+test('a mirror can be altered, paused and resumed, even by concurrent commands', async () => {
   await mirrored('life');
   assert.match(await millrace.run(`mirror create life --from ${source.address} --topics x`, 1), /already exists/);
   await Promise.all(
@@ -241,7 +241,7 @@ test('a cutover does not start if the user is not authorized to finish it', asyn
   assert.equal((await readMirrorStatus(client, 'rights')).definition.state, 'MIRRORING');
 });
 
-test('two promotions at once both succeed', async () => {
+test('two concurrent promotions both succeed', async () => {
   await mirrored('twice');
   await Promise.all([1, 2].map(() => millrace.run('mirror promote twice --quiet-period 100ms')));
   await target.produce('twice', ['written here']);

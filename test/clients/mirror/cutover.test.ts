@@ -1,4 +1,4 @@
-/** What a cutover must prove, and what it must leave alone. Each test has a mirror and topics of its own. */
+/** Tests the safety checks and side effects of a cutover. Each test has its own mirror and topics. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -276,7 +276,7 @@ test("--start-time skips older records except in compacted topics, and the sourc
   await west.cluster.produce('since', [{ value: 'ahead', timestampMs: nowMs + 7_200_000 }]);
 });
 
-test('a mirrored topic is tiered here, and follows the log start in its tier', async () => {
+test('a mirrored topic is tiered at the destination, and its tier follows the log start offset', async () => {
   await east.cluster.createTopics({ huge: { partitions: 1, configs: { 'segment.bytes': 1 << 20 } } });
   for (let count = 0; count < 12; count++) await east.cluster.produce('huge', [{ value: randomBytes(400_000) }]);
   await mirror('huge', '--local-retention 1kB');

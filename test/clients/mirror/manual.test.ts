@@ -1,4 +1,4 @@
-/** The commands of the guides to migration and disaster recovery run as they are written, in their order. */
+/** Runs the commands of the migration and disaster recovery guides verbatim and in order. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const programs = { millrace, 'kafka-acls.sh': kafkaAcls, 'kafka-configs.sh': kaf
 const authorizer = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' };
 process.chdir(makeTempDir('millrace-guide-'));
 
-/** Runs the commands in this process, and does the little that the pages need from a shell. */
+/** Runs the commands in this process, emulating the few shell features that the guides use. */
 class Guide {
   readonly text: string;
   readonly lines: string[];
@@ -72,7 +72,7 @@ async function write(client: Client, values: readonly string[]): Promise<void> {
   await Promise.all(values.map((value) => producer.send({ topic: 'orders', partition: 0, value })));
 }
 
-test('docs/migrate.md', async (t) => {
+test('the commands in docs/migrate.md work', async (t) => {
   const [place] = await freePlaces(1);
   const users = { username: 'admin', password: 'admin-secret', user_admin: 'admin-secret' };
   const logins = jaas('PLAIN', { ...users, user_mirror: 'mirror-secret', user_shop: 'shop-secret' });
@@ -143,7 +143,7 @@ test('docs/migrate.md', async (t) => {
   assert.deepEqual(guide.lines, []);
 });
 
-test('docs/operations/disaster-recovery.md', async () => {
+test('the commands in docs/operations/disaster-recovery.md work', async () => {
   const starting = startBroker();
   await using primary = await startBroker({ topics: { orders: { partitions: 3 } } });
   await using standby = await starting;

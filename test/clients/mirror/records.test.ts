@@ -42,7 +42,7 @@ const [source, local] = await Promise.all([east, west].map(({ address }) => conn
 const millrace = new MillraceHere(west.address);
 after(() => Promise.all([source.close(), local.close(), east.stop(), west.stop()]));
 
-/** The mirror has the name of its topic. */
+/** The mirror is named after its topic. */
 const mirror = (topic: string, flags = '') =>
   millrace.run(
     `mirror create ${topic} --from ${east.address} --topics ${topic} --replication-factor 3 --refresh-interval 200ms ${flags}`,
@@ -110,7 +110,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await reaches('lag_records', topic, (value) => value === 0);
     await reaches('sync_failing', { task: 'topics' }, (value) => value === 0);
     const cut = west.faults.add({ api: 'Fetch', clientId: 'millrace-mirror', effect: 'close-connection' });
-    // A fetch that was already waiting still brings the first of these.
+    // A fetch that was already waiting still returns the first of these records.
     for (const value of ['b', 'c', 'd']) await west.produce('upstream', [{ partition: 0, value }]);
     await reaches('lag_seconds', topic, (value) => value > 0);
     cut.remove();
@@ -198,7 +198,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     assert.match(await millrace.run('mirror failover paid --yes'), new RegExp(`paid.*${identity.producerId}`));
     await untilEnd('paid', 9);
     assert.deepEqual(await committed(), [0, 4, 7]);
-    // A replica that still knew the source's producer would take this batch for a duplicate.
+    // A replica that still had the source's producer state would treat this batch as a duplicate.
     await west.faults.moveLeader('paid', 0);
     const stored = await eventually(async () => {
       const response = await produceRaw(local, 'paid', new BatchBuilder(idempotent));
@@ -310,7 +310,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await untilFailed(local, 'table', 'table', 'compacted');
     const { leader } = (await local.admin.topic('table')).partitions[0];
     assert.equal((await storedBatches(local, { topic: 'table', partition: 0 }, leader))?.size, 1);
-    // The next leader could not find the failure again, because tombstones are now retained.
+    // The next leader could not detect the failure by itself, because tombstones are now retained.
     await new MillraceHere(east.address).run('config topic table --set delete.retention.ms=8640000000');
     await until(async () => (await millrace.run('config topic table')).includes('8640000000'));
     await until(async () => (await west.read(mirrorStateTopic)).some(({ value }) => value?.includes('"compacted"')));

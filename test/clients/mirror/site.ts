@@ -1,4 +1,4 @@
-/** A cluster as an operator and an application see it. Nothing here uses the code of mirrors. */
+/** A cluster as seen by an operator and an application, independent of the mirroring code. */
 import { type Client, connect } from '../../../client/client.ts';
 import { commitOffsets, groupOffsets } from '../../../client/groups.ts';
 import { withRetries } from '../../../client/with-retries.ts';
@@ -9,7 +9,7 @@ import { until } from '../../support/nodes/until.ts';
 export class OperatedSite extends MillraceHere implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly client: Client;
-  /** The flags with which another site mirrors this one. */
+  /** The flags that another site uses to mirror this one. */
   readonly asSource: string;
 
   private constructor(cluster: Cluster, client: Client) {
@@ -59,7 +59,7 @@ export class OperatedSite extends MillraceHere implements AsyncDisposable {
     );
   }
 
-  /** -1 if there is none. */
+  /** Returns -1 if the group has no committed offset. */
   async committed(group: string, topic: string, partition = 0): Promise<number> {
     const all = await withRetries(() => groupOffsets(this.client, group));
     return all.find((each) => each.topic === topic && each.partition === partition)?.offset ?? -1;
@@ -69,7 +69,7 @@ export class OperatedSite extends MillraceHere implements AsyncDisposable {
     return this.run(`mirror promote --quiet-period 0s --timeout 100s ${words}`, status);
   }
 
-  /** Repeats a command until it prints this and ends with this status. */
+  /** Repeats a command until its output matches `pattern` and it exits with `status`. */
   async untilPrints(line: string, pattern: RegExp, status = 0): Promise<void> {
     let text = '';
     await until(async () => {

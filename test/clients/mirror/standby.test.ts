@@ -135,7 +135,7 @@ test('a drill is undone, and a tiered topic fails back twice, with its offsets l
   }
 });
 
-test("the registry of a returned primary has the standby's schemas after a failback", async () => {
+test("a recovered primary has the standby's schemas after a failback", async () => {
   await using atEast = await startGatewayBeside(east.cluster.address, new MemoryLogger());
   const subjects = `http://127.0.0.1:${atEast.ports[0]}/subjects`;
   const register = async ({ ports }: typeof atEast, type: string) => {

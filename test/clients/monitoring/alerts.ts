@@ -121,7 +121,7 @@ async function diskFillsUp(t: TestContext): Promise<[Phase, Phase]> {
   const node = await NodeClient.connect(cluster.portOf(3), t);
   await eventually(async () => (await node.produce('filler', 0, { valueBytes: 20_000 })).errorCode === 56);
   const full = await phase({ 3: (page) => page.sum('millrace_log_directory_full') === 1 });
-  // Another program takes the reserve, so the checkpoint of a deletion cannot be written.
+  // Simulate another program using up the reserve, so that DeleteRecords cannot write its checkpoint.
   assert.throws(() => appendFileSync(ballast!, new Uint8Array(1 << 20)), { code: 'ENOSPC' });
   await node.deleteRecords('filler', 0, 1);
   const pages = await phase({ 3: (page) => page.sum('kafka_log_logmanager_logdirectoryoffline') === 1 });
@@ -138,7 +138,7 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
   const phases: Phase[] = [];
   const expected: Expectation[] = [];
   const fired = new Set<string>();
-  /** The alerts fire within the phase. No other fires at its end, unless `isExact` is false. */
+  /** Expects these alerts to fire during the phase. With `isExact`, no other alert may be firing at its end. */
   const add = (pages: Phase, names: readonly string[], isExact = false): void => {
     const minute = phases.push(pages) * phaseMinutes - 1;
     const firing = (choice: string) => `ALERTS{alertstate="firing",alertname${choice}}`;
@@ -197,7 +197,7 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
       ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryUnwritable', 'MillraceLogDirectoryOffline']
       : []),
     ...(killsShard ? [] : ['MillraceShardDied']),
-    // tier-alert.ts, mirror-alerts.ts and backup-alert.ts have these.
+    // These alerts are tested in tier-alert.ts, mirror-alerts.ts and backup-alert.ts.
     'MillraceTierFailing',
     'MillraceTierSegmentsUnlisted',
     'MillraceMirrorLagging',

@@ -1,4 +1,4 @@
-/** The alert for a late backup, on the text that `millrace backup create` gives to Prometheus. */
+/** Tests the late backup alert against the metrics of `millrace backup create`. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';

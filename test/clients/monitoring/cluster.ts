@@ -1,4 +1,4 @@
-/** The cluster that the tests of monitoring share, and a collector to which its nodes export. */
+/** The cluster shared by the monitoring tests, and the collector that its nodes export to. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
@@ -35,7 +35,7 @@ await once(server.listen(0, '127.0.0.1').unref(), 'listening');
 const home = makeTempDir('millrace-monitoring-');
 const small = join(home, 'small');
 const smallBytes = 4 * 1024 * 1024;
-/** The second log directory of node 3 is nearly full because of this file. Null: no file system can be mounted. */
+/** The file that nearly fills node 3's second log directory, or null if no file system can be mounted. */
 export const ballast = (await mountSmall(small, smallBytes)) ? join(small, '.ballast') : null;
 if (ballast !== null) writeFileSync(ballast, new Uint8Array(0.91 * smallBytes));
 export const smallDirectory = join(small, 'data');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { addUp, loadRates, readLoad } from '../../../client/load.ts';
 import { client, createTopic, scrapeUntil } from './cluster.ts';
 
-test('a broker counts bytes by partition and client from the first request on, without replication', async () => {
+test('a broker counts bytes by partition and client from the first request, excluding replication', async () => {
   const topic = 'loaded';
   await createTopic(topic, [
     [1, 2],

@@ -1,4 +1,4 @@
-/** The alerts for mirrors. test/clients/mirror/records.test.ts sees their metrics rise on a real node. */
+/** Tests the mirror alerts. test/clients/mirror/records.test.ts checks their metrics on a real node. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { phaseMinutes, replay } from './replay.ts';
 const gauge = (name: string, labels: string, value: number): string =>
   `# TYPE millrace_mirror_${name} gauge\nmillrace_mirror_${name}{mirror="east"${labels && `,${labels}`}} ${value}\n`;
 
-test('the alerts for mirrors fire while one lags, has a failed partition, or cannot copy offsets', async (t) => {
+test('mirror alerts fire while a mirror lags, has a failed partition, or cannot copy offsets', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const rules = join(tempDirFor(t), 'rules.yml');
   writeFileSync(rules, rulesFile());

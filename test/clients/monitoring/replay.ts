@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { Scrape } from '../../support/nodes/read-metrics.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 
-/** The pages of the nodes, by instance, during one phase; null for a node that is down. */
+/** Each node's scrape during one phase, by instance. Null means that the node is down. */
 export type Phase = Readonly<Record<string, Scrape | null>>;
 
-/** Each phase is held for this long: longer than any alert waits or looks back. */
+/** The duration of each phase, which exceeds every alert's pending period and lookback window. */
 export const phaseMinutes = 15;
 
 export interface Expectation {
@@ -18,7 +18,7 @@ export interface Expectation {
   readonly labels: readonly string[];
 }
 
-/** Fails unless each expression gives what is expected, with the rules of the file at work. */
+/** Evaluates the rules file, and fails unless each expression has the expected result. */
 export async function replay(
   rules: string,
   phases: readonly Phase[],

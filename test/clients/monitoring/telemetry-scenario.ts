@@ -1,4 +1,4 @@
-/** Requests of KIP-714, with their responses as lines. Run this file to store those of Apache Kafka. */
+/** Sends KIP-714 requests and formats the responses as lines. Run this file to record Apache Kafka's responses. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -71,14 +71,14 @@ async function actAs(clientInstanceId: string, port: number, steps: readonly str
   const lines: string[] = [];
   let subscriptionId = 0;
   for (const step of steps) {
-    // Apache Kafka orders requests by their milliseconds.
+    // Apache Kafka orders requests by millisecond timestamps.
     await sleep(3);
     if (step === 'ask') {
       const response = await connection.call<GetTelemetrySubscriptionsResponse>(apiKey.GetTelemetrySubscriptions, 0, {
         clientInstanceId,
       });
       if (response.errorCode === 0) subscriptionId = response.subscriptionId;
-      // With several prefixes, their order and so the id depend on Java's hash table.
+      // With several prefixes, their order, and therefore the subscription ID, depends on Java's hash table.
       const requestedMetrics = response.requestedMetrics.toSorted();
       const fields = { ...response, requestedMetrics, ...(requestedMetrics.length > 1 && { subscriptionId: 'any' }) };
       lines.push(`ask: ${JSON.stringify(Object.values(fields))}`);

@@ -1,4 +1,4 @@
-/** The alerts for tiered storage and for lost records. The tests in test/crash see their metrics rise on real nodes. */
+/** Tests the alerts for tiered storage and lost records. test/crash checks their metrics on real nodes. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';

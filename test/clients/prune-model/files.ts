@@ -14,7 +14,7 @@ export interface Thing {
 export interface DrawnFile {
   readonly format: string;
   readonly documents: readonly object[];
-  /** Whether the tool that the format comes from would keep it. */
+  /** Whether the format's original tool would keep the resource. */
   keeps(thing: Thing): boolean;
 }
 
@@ -183,7 +183,7 @@ function own(random: SeededRandom): DrawnFile {
 
 export const formats = [gitops, julie, strimzi, own];
 
-/** Whatever the format: topics with server state, and the credentials and ACLs that the cluster and the command need. */
+/** Every format keeps topics with server state, and the credentials and ACLs that the cluster and the command need. */
 export function isAlwaysKept({ kind, name }: Thing): boolean {
   if (kind === 'topic') return serverTopics.includes(name);
   if (kind === 'user') return protectedUsers.includes(name.split(' ')[0]);

@@ -27,7 +27,7 @@ const schema = '"string"';
 const ofKind = (kind: Thing['kind'], names: readonly string[]): Thing[] => names.map((name) => ({ kind, name }));
 const textOf = ({ kind, name }: Thing): string => `${kind} ${name}`;
 
-/** Each cluster has a random part of these. */
+/** Each cluster gets a random subset of these resources. */
 const candidates = [
   ...ofKind('topic', topics),
   ...ofKind(
@@ -95,7 +95,7 @@ export class PruneTrials {
     return trials;
   }
 
-  /** Throws if the result differs from the model. Returns how many things were kept and deleted. */
+  /** Throws if the result differs from the model. Returns the numbers of kept and deleted resources. */
   async run(seed: number): Promise<{ kept: number; deleted: number }> {
     const random = new SeededRandom(seed);
     const file = formats[seed % formats.length](random);
@@ -154,7 +154,7 @@ export class PruneTrials {
     ];
   }
 
-  /** Also removes what the previous file has added, so that a seed gives the same result alone. */
+  /** Also removes the previous file's additions, so that a seed is reproducible in isolation. */
   private async fill(wanted: readonly Thing[]): Promise<void> {
     const { client } = this;
     const added = (await describeAcls(client))!.filter(

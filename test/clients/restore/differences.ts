@@ -1,4 +1,6 @@
-/** What a restore says before it writes, and what it does with `--accept-differences`. For the node of restore.test.ts. */
+/**
+ * Tests the differences that a restore reports before writing, and `--accept-differences`. Uses restore.test.ts's node.
+ */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +24,7 @@ export interface Stage {
 
 const first = (topic: string) => ({ topic, partition: 0 });
 
-/** A new topic with a place for its backups. */
+/** Creates a topic and a location for its backups. */
 async function begin({ client, tier, millrace }: Stage, name: string, configs: Record<string, string> = {}) {
   const place = join(tier, `backups-of-${name}`);
   await client.admin.createTopic({ name, partitions: 1, configs });
@@ -95,7 +97,7 @@ export function testPointsInTime(stage: () => Stage): void {
 
   testIdleCompactedTopic(stage);
 
-  test('--at before a deletion gives the old topic, although the new one has older timestamps', async () => {
+  test('--at before a deletion restores the old topic, although the new one has older timestamps', async () => {
     const { client, write, backUp, restore } = await begin(stage(), 'remade');
     await write('old');
     await backUp();

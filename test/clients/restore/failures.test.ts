@@ -77,7 +77,7 @@ after(async () => {
   for (const end of ends) await end();
 });
 
-/** Each node leads once (two of them in the short form), and must then serve what the source has. */
+/** Makes each node the leader in turn (two nodes in short runs), and checks that it serves the source's records. */
 async function checkEachLeader(topic: string): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await allInSync(topic);

@@ -1,6 +1,6 @@
 /**
- * Backups and restores of random histories, compared with a model of what was committed when. MILLRACE_SEED is the
- * first seed; MILLRACE_SEEDS says how many follow, or MILLRACE_MINUTES for how long.
+ * Checks backups and restores of random histories against a model of the committed state over time. MILLRACE_SEED sets
+ * the first seed, MILLRACE_SEEDS the number of seeds, and MILLRACE_MINUTES a duration instead.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

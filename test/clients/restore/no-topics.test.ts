@@ -8,7 +8,7 @@ import { Writer } from './model/writers.ts';
 
 const newProducerId = async ({ client }: Site) => (await Writer.start(client)).identity.producerId;
 
-test('a restore that creates no topic skips the producer ids of the lost cluster too', async (t) => {
+test("a restore that creates no topic still skips the lost cluster's producer IDs", async (t) => {
   const place = join(tempDirFor(t), 'backups');
   await using site = await Site.start(false);
   const { client, millrace } = site;

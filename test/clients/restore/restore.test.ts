@@ -1,4 +1,4 @@
-/** `millrace backup restore` into the node that was backed up, and after its loss into a new one. In this order. */
+/** Tests `millrace backup restore` into the original node, and then into a new one. The tests must run in order. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -126,7 +126,7 @@ test("one command restores a deleted topic's batches, start offset, configs and 
   const restored = await client.admin.topic('orders');
   assert.notEqual(restored.id, id);
   assert.equal(restored.partitions[0]!.leaderEpoch, restoreEpochStep);
-  // The producer begins its sequence again in a new topic. Its batch is no duplicate of the restored one.
+  // The producer restarts its sequence in a new topic. Its batch must not count as a duplicate of the restored one.
   assert.equal(await produce(client, first('orders'), batchOf(['g'], { ...producer, baseSequence: 0 })), 4);
   assert.equal(await produce(client, { topic: 'orders', partition: 1 }, batchOf(['h'])), 2);
 });
@@ -233,7 +233,7 @@ async function checkAt(topic: string, name: string, { time, committed }: scene.C
   return printed;
 }
 
-test('--at gives what was committed at any time of a random history, and the offsets of its group', async () => {
+test('--at restores the committed records and group offsets at any point in a random history', async () => {
   place = join(tier, 'backups');
   for (const seed of seeds) {
     const topic = `random-${seed}`;
@@ -315,7 +315,7 @@ test('after a total loss, everything is restored to a new node', async () => {
     'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
     'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
   });
-  // The broker now holds a block of the ids that the backup has.
+  // The broker now holds a block of producer IDs that also occur in the backup.
   await newProducerId();
   assert.match(await restore('--copy'), /Restored \d+ topics, \d+ groups, 1 user, 1 quota, 1 permission/);
   assert.deepEqual(await look(), old);

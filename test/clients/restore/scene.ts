@@ -45,7 +45,7 @@ export async function offsetOf(client: Client, of: TopicPartition, at: 'earliest
   return (await withRetries(() => client.admin.offsets([{ ...of, at }])))[0]!.offset;
 }
 
-/** The batches as the leader or another replica has them, each as its last offset and its SHA-256. */
+/** Returns the last offset and SHA-256 of each batch on the leader, or on the given replica. */
 export async function storedOf(client: Client, of: TopicPartition, node?: number) {
   const [start, end] = [await offsetOf(client, of, 'earliest'), await offsetOf(client, of, 'latest')];
   const batches: string[] = [];

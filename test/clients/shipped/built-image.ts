@@ -1,4 +1,4 @@
-/** The image of docker/Dockerfile, built on base images that are made of this machine's files, and unpacked. */
+/** Builds and unpacks the docker/Dockerfile image, using base images assembled from this machine's files. */
 import { chownSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildah, buildImage, type ImageOptions, imageName } from '../../../tools/release/image.ts';

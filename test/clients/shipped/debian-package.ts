@@ -78,7 +78,7 @@ function standInForSystemd(root: string): () => string[] {
   };
 }
 
-test('the Debian package installs, starts, upgrades and is removed, and its records stay', async (t) => {
+test('the Debian package installs, starts, upgrades and uninstalls without losing records', async (t) => {
   if (!requireSandbox(t, 'dpkg-deb', 'systemd-analyze', 'python3')) return;
   const root = makeLocalDebian(['diffutils', 'passwd', 'systemd']);
   await install(t, root, `${manifest.version}-rc.1`);

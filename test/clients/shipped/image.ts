@@ -15,7 +15,7 @@ const start: StartContainer = (t, script, variables) => {
   const image = sharedImage();
   const hosts = join(tempDirFor(t), 'hosts');
   writeFileSync(hosts, hostsFileText());
-  // The container has this machine's network, so it must not take the usual port of the console.
+  // The container uses the host network, so it must not bind the console's default port.
   const env = { KAFKA_LOG_DIRS: '/var/lib/kafka/data/logs', KAFKA_MILLRACE_HTTP_LISTENERS: '', ...variables };
   const mounts = { ...volumesOf(image), '/etc/hosts': hosts };
   return runImage(t, image, { command: ['bash', '-c', script], env, mounts, writes: 'discarded' });

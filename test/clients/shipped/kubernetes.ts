@@ -43,8 +43,8 @@ function allInSync(pod: Sandbox): Promise<void> {
   return poll(pod, async () => (await pod.sh(list)) === '', 'all replicas are in sync');
 }
 
-describe('the manifests for Kubernetes', () => {
-  // Installing the schemas takes long.
+describe('the Kubernetes manifests', () => {
+  // Installing the schemas is slow.
   if (isLongRun) {
     test('pass schema validation, which a mistyped key would fail', async (t) => {
       const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
@@ -67,7 +67,7 @@ describe('the manifests for Kubernetes', () => {
     assert.equal(/newTag: (.*)/.exec(readSource('docker/kubernetes/kustomization.yaml'))![1], manifest.version);
   });
 
-  test('do not count tainted machines in a spread that can keep a pod pending', () => {
+  test('exclude tainted nodes from spread constraints that can keep a pod pending', () => {
     const { topologySpreadConstraints } = set.spec.template.spec as unknown as Record<string, Record<string, string>[]>;
     const strict = topologySpreadConstraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
     assert.deepEqual(
@@ -97,7 +97,7 @@ describe('the manifests for Kubernetes', () => {
     assert.match(await pods.pod(0).sh('wget -qO- --header "Host: millrace:8081" http://millrace-1:8081/'), /^\{\}/);
     await pods.pod(0).sh('millrace topic create a --partitions 3; echo first | millrace produce a');
 
-    // An update begins with the last pod.
+    // A rolling update starts with the last pod.
     const sent = ['first'];
     for (const index of byLength([2], [2, 1, 0])) {
       const other = pods.pod((index + 1) % 3);

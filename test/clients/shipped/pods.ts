@@ -110,7 +110,7 @@ export class Pods {
     this.running.set(index, { address, sandbox });
   }
 
-  /** Asks the readiness probe at the pod's address. */
+  /** Runs the readiness probe against the pod's address. */
   async isReady(index: number): Promise<boolean> {
     const { address, sandbox } = this.running.get(index)!;
     const { path, port } = this.container.readinessProbe.httpGet;

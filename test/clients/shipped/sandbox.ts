@@ -1,4 +1,4 @@
-/** Runs a program in another root and in namespaces of its own, as a container engine would. All mounts end with it. */
+/** Runs a program in its own root and namespaces, like a container engine. Its mounts are removed when it exits. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -79,7 +79,7 @@ export class Sandbox extends StartedProgram {
   private readonly options: SandboxOptions;
   private pid = '';
 
-  /** The command is process 1 inside. */
+  /** The command runs as PID 1 in the sandbox. */
   constructor(t: Ending, command: readonly string[], options: SandboxOptions) {
     const spaces = ['--mount', '--pid', '--uts', ...(options.network === undefined ? [] : ['--net'])];
     const parameters = [...spaces, '--fork', 'sh', '-ec', scriptOf(command, options)];
@@ -88,7 +88,7 @@ export class Sandbox extends StartedProgram {
     this.child.stdio[3]!.on('data', (chunk) => (this.pid += chunk));
   }
 
-  /** Like `docker exec`. The first command must have printed something, so that the sandbox is complete. */
+  /** Like `docker exec`. Waits for output from the main command, which shows that the sandbox is set up. */
   async exec(command: readonly string[], input?: string): Promise<CommandResult> {
     await this.until(() => this.pid !== '' && this.printed !== '', 'the sandbox is made');
     const spaces = ['--mount', '--pid', '--uts', '--net', '--root', '--wd', ...userFlags(this.options.user)];

@@ -15,7 +15,7 @@ import { StartedProgram } from './started-program.ts';
 
 let file: string | undefined;
 
-/** A user that has the file, and no other program on the PATH; null if the test is skipped. */
+/** Simulates a user with only the single executable, and nothing on the PATH. Returns null if the test is skipped. */
 function newUser(t: TestContext) {
   if (process.platform !== 'linux') return skipForWant(t, 'Linux') || null;
   if (file === undefined) {
@@ -33,7 +33,7 @@ function newUser(t: TestContext) {
   return { program, cwd, env, run, output, cache: join(cwd, '.cache/millrace') };
 }
 
-describe('the single file', () => {
+describe('the single executable', () => {
   test('is a broker with its threads, native code, console and commands', async (t) => {
     const user = newUser(t);
     if (user === null) return;
@@ -42,7 +42,7 @@ describe('the single file', () => {
     const { bootstrap } = JSON.parse((await node.prints(/^.*"bootstrap".*\n/m))[0]);
     const [, gateway] = await node.prints(/REST proxy on (http:[^"]+)/);
     await node.prints(/"natives":"all"/);
-    // The broker compresses these records again, in a background thread.
+    // The broker recompresses these records on a background thread.
     await output([
       'kafka-topics.sh',
       '--bootstrap-server',
@@ -85,7 +85,7 @@ describe('the single file', () => {
     assert.deepEqual([stdout + stderr, aws.signers[0]], ['nothing to show\n', 'role-of-container-task token']);
   });
 
-  test('runs as the Apache Kafka command that a symlink to it is named after', async (t) => {
+  test('runs as an Apache Kafka command when invoked through a symlink of that name', async (t) => {
     const user = newUser(t);
     if (user === null) return;
     const { program, cwd, env, output } = user;

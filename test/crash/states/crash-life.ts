@@ -1,4 +1,4 @@
-/** Shared code for crash scenarios ("lives"). Each is recorded once, and then checked in every possible crash state. */
+/** Shared code for crash scenarios. Each is recorded once, and then checked in every possible crash state. */
 
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import {
@@ -23,12 +23,12 @@ export interface RecordedLife<M> {
   restart(disk: SimulatedDisk, marks: readonly M[]): Promise<M>;
 }
 
-/** Records a life from a seed. */
+/** Records a crash scenario from a seed. */
 export type Life<M> = (seed: number) => Promise<RecordedLife<M>>;
 
 export interface ExploredLife {
   readonly states: number;
-  /** States of a process that was killed, started again, and lost power. */
+  /** The number of crash states in which the process was killed, restarted, and then lost power. */
   readonly killed: number;
   readonly steps: number;
   /** The maximum number of changes that a crash could have lost at one step. */

@@ -12,7 +12,7 @@ type Files = Readonly<Record<string, Uint8Array>>;
 
 const offsetCheckpoints: readonly string[] = Object.values(checkpointFileNames);
 
-/** Throws an AssertionError, or what the file's reader throws. */
+/** Throws an AssertionError, or the error from the file's parser. */
 export function assertReplacedFilesAreWhole(files: Files): void {
   for (const [path, bytes] of Object.entries(files)) {
     const name = path.slice(path.lastIndexOf('/') + 1);

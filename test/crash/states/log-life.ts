@@ -186,7 +186,7 @@ async function restart(disk: SimulatedDisk, marks: readonly LogMark[]): Promise<
 async function openAsNodeDoes(disk: SimulatedDisk, fixture: LogFixture, through: Disk = disk): Promise<PartitionLog> {
   const contents = disk.contents();
   const cleanShutdown = contents[cleanShutdownFileName] !== undefined;
-  // As loadStorage does.
+  // Sync the directory first, as loadStorage does.
   await completed((done) => through.syncDirectory('.', done));
   if (cleanShutdown) {
     await completed((done) => through.remove(cleanShutdownFileName, done));

@@ -35,7 +35,7 @@ const disksOf = (disk: SimulatedDisk | RecordingDisk<MovesMark>): ScopedDisk[] =
   names.map((name) => new ScopedDisk(disk, name));
 
 class MovesLife {
-  /** Batches of one record by partition, as they are in the log. */
+  /** The single-record batches of each partition, as stored in the log. */
   readonly appended: Uint8Array[][] = all.map(() => []);
   moved = 0;
   restartsWhileMoving = 0;

@@ -69,7 +69,7 @@ export class SmallNode {
   ): Promise<SmallNode> {
     const node = new SmallNode('root' in disks ? [disks] : disks, topics, config);
     for (const directory of node.#directories) {
-      // As loadStorage does.
+      // Sync the directory first, as loadStorage does.
       await completed((done) => directory.disk.syncDirectory('.', done));
       await readCleanShutdown(directory);
       await removeCleanShutdown(directory);

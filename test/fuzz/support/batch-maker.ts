@@ -93,7 +93,7 @@ async function makeTemplate(codec: CompressionCodec, random: SeededRandom, nowMs
     withRecords(plain, await compression.compress(codec, inside, undefined), codec);
   const brokenInside: Uint8Array[] = [];
   for (let i = 0; i < 8; i++) brokenInside.push(await compressed(brokenVarints(records, random)));
-  // A whole batch in place of the records, and records that are compressed twice.
+  // Add a batch nested in place of the records, and records that are compressed twice.
   brokenInside.push(await compressed(plain), await compressed((await compressed(records)).subarray(batchHeaderBytes)));
   return { codec, whole: await compressed(records), brokenInside };
 }

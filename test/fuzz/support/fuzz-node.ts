@@ -76,7 +76,7 @@ const origin = { identity: ownIdentity, clientId: 'fuzz' };
 /** Uses the native codecs except for compression, whose thread pool would make the timing nondeterministic. */
 const compressionHere: Compression = { ...compression, compress: plainCompression.compress };
 
-/** Background jobs in the same thread, so that a seed gives the same order each time. */
+/** Runs background jobs on the same thread, so that a seed always gives the same order. */
 const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment['jobs'] => ({
   checkBatch: (batch, config, nowMs, done) => {
     completeBatch(batch.slice(), config, nowMs, checksum, compressionHere).then(done, (error: unknown) =>

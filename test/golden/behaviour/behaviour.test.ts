@@ -1,4 +1,4 @@
-/** Programs keep working: exit codes, HTTP statuses, error codes and JSON fields are those of the recorded releases. */
+/** Checks that exit codes, HTTP statuses, error codes and JSON fields still match the recorded releases. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -52,11 +52,11 @@ test('the script has every recorded step, and a step for every released command 
   const latest = releases.at(-1)!;
   assert.deepEqual(steps.map(({ name }) => name).sort(), [...recordings.get(latest)!.keys()].sort());
   const exempt = [
-    // Aliases of other routes, and documents.
+    // Route aliases and static documents.
     / \/(kafka\/|contexts\/\{\}\/|assets\/|openapi)/,
     // These run until they are stopped, or stop this machine's nodes, and print no JSON.
     /^(balance auto|cluster|gateway|stop)$/,
-    // These take long, and write the same report format as `bench produce`.
+    // These commands are slow, and write the same report format as `bench produce`.
     /^bench (consume|latency|partitions|run)$/,
   ];
   const names = readSource(`tools/surface/${latest}/names.txt`).matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);

@@ -1,4 +1,4 @@
-/** What a program can rely on in the result of a command or request, and how two such results differ. */
+/** Extracts and compares the parts of a command's or request's result that programs rely on. */
 
 /**
  * Facts by name: `status` is the exit code or HTTP status, and a JSON path such as `$[].lag` has the types of its values,
@@ -22,7 +22,7 @@ export function outcomeOf(status: number, output: string): Outcome {
   return Object.fromEntries(Array.from(facts, ([name, values]) => [name, [...values].sort().join('|')]));
 }
 
-/** The text as one JSON document, or none if it is not JSON. */
+/** Parses the text as one JSON document. Returns an empty list if it is not JSON. */
 function documentsIn(text: string): unknown[] {
   try {
     return [JSON.parse(text)];

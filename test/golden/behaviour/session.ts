@@ -105,7 +105,7 @@ export class Session implements AsyncDisposable {
   }
 
   private async command(caller: string, words: string[], input = ''): Promise<Result> {
-    // The second path is that of f2bcebd7.
+    // Release f2bcebd7 uses the second path.
     const paths = ['cli/millrace/main.ts', 'cli/millrace.ts'].map((path) => join(this.checkout, path));
     const { run } = await import(paths.find((path) => existsSync(path))!);
     const { runCommand } = await import(join(this.checkout, 'cli/kit/run-command.ts'));
@@ -142,7 +142,7 @@ export class Session implements AsyncDisposable {
     return { status: response.status, output: await response.text() };
   }
 
-  /** The output is the first line. The node keeps running, as the caller `started`. */
+  /** Starts a node and returns its first output line. Later steps reach the node as the caller `started`. */
   private async startCommand(words: string[]): Promise<Result> {
     const parameters = [join(this.checkout, 'bin/millrace.js'), 'start', ...words];
     const child = spawn(process.execPath, parameters, { cwd: this.home, stdio: ['ignore', 'pipe', 'ignore'] });

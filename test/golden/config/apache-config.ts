@@ -1,4 +1,7 @@
-/** Sends Apache Kafka the commands in commands-offline.txt and commands-live.txt. Run it to renew the golden files. */
+/**
+ * Sends Apache Kafka the commands in commands-offline.txt and commands-live.txt. Run this file to regenerate the golden
+ * files.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';

@@ -1,4 +1,4 @@
-/** Asks a node of Apache Kafka for the names of its MBeans. Run it to renew the golden file. */
+/** Lists the MBean names of an Apache Kafka node. Run this file to regenerate the golden file. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

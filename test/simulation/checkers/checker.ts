@@ -37,7 +37,7 @@ export interface Checker {
   synced?(synced: Synced): void;
   /** A consumer protocol member now owns exactly these partitions. */
   owned?(member: GroupMember, partitions: readonly number[], atMs: number): void;
-  /** A static member of the consumer protocol asks to join. */
+  /** A static consumer protocol member has sent a join request. */
   joins?(member: GroupMember, atMs: number): void;
   /** A static member has left for a restart with these partitions. Its session lasts at least until `untilMs`. */
   restarts?(member: GroupMember, partitions: readonly number[], atMs: number, untilMs: number): void;

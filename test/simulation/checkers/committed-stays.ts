@@ -5,7 +5,7 @@ import { type Checker, InvariantViolated, nameOf, type Observed } from './checke
 const invariant = 'what is committed stays';
 
 /**
- * One history: no two nodes commit different batches at an offset, none is truncated, and every leader has them all.
+ * No two nodes commit different batches at an offset. Committed batches are never truncated, and every leader has them.
  */
 export class CommittedStays implements Checker {
   readonly #history = new Map<Offset, number>([[0, 0]]);

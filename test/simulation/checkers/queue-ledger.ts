@@ -74,7 +74,7 @@ export class QueueLedger {
     this.known(record).isHandled = true;
   }
 
-  /** The records below these ends that no member has accepted and that have no dead letter. */
+  /** Yields the records below `ends` that were neither accepted nor dead-lettered. */
   *missing(ends: readonly number[]): Generator<string> {
     for (const [partition, end] of ends.entries()) {
       for (let offset = 0; offset < end; offset++) {

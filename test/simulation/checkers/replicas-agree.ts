@@ -40,7 +40,7 @@ export function checkReplicas(cluster: Cluster, ends: readonly number[]): void {
   }
 }
 
-/** A shard that dies while it removes a replica leaves the directory, which the next start of the node sets aside. */
+/** If a shard dies while deleting a replica, the directory remains until the node's next startup sets it aside. */
 function mayHaveRemains({ id, data }: SimulatedNode, index: number): boolean {
   if (data === null || data.threads.deaths === 0) return false;
   const row = data.rowOf(dataTopic, index);
@@ -78,7 +78,7 @@ function compareProducers(cluster: Cluster, index: number): void {
     const partition = partitions.find(({ identity }) => identity.topic === dataTopic && identity.partition === index);
     return partition?.isOnline === true ? [{ id, log: partition.log }] : [];
   });
-  // A replica that began at the log start has never seen the producers of deleted records.
+  // A replica that started at the log start offset has never seen the producers of deleted records.
   const start = Math.max(...replicas.map(({ log }) => log.logStartOffset));
   for (const { id, log } of replicas) {
     const entries = [...log.producers.entries()].filter(([, { lastOffset }]) => start === 0 || lastOffset >= start);

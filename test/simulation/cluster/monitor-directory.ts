@@ -6,7 +6,7 @@ import { directoryIdOf } from './setup.ts';
 
 export const reserveBytes = 1 << 20;
 
-/** Starts the monitor of a broker's log directory, if it has one. Returns what its heartbeats report. */
+/** Starts monitoring the broker's log directory, if any. Returns the directory state for its heartbeats. */
 export function monitorDirectory(
   { nodeId, clock, logger }: Pick<BrokerEnvironment, 'nodeId' | 'clock' | 'logger'>,
   disk: MachineDisk,

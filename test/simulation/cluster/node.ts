@@ -446,7 +446,7 @@ export class SimulatedNode {
     this.#network.call(life, leaderId, ask, () => once(null));
   }
 
-  /** A request to this node's controller. */
+  /** Handles a request to this node's controller. */
   handle(apiKey: number, version: number, body: Uint8Array, isOwnBroker: boolean, respond: RespondWithBody): void {
     const context = { identity: ownIdentity, clientId: 'simulated', isOwnBroker };
     this.quorum?.controller.handle(apiKey, version, body, context, respond);

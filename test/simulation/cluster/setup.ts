@@ -42,7 +42,7 @@ export interface Setup {
   readonly hasOwnOffsetsTopic: boolean;
   /** The number of transactional IDs that write to the data topic, and of `__transaction_state` partitions. */
   readonly transactions: number;
-  /** Nodes monitor each other's hosts (../hosts). With `hasEpisodes`, faults come from there, one at a time. */
+  /** Enables host monitoring (../hosts). With `hasEpisodes`, that module injects the faults, one at a time. */
   readonly hosts?: {
     readonly hasEpisodes: boolean;
     readonly sessionTimeoutMs: number;

@@ -38,7 +38,7 @@ export interface ShardEnvironment {
   readonly properties: ReadonlyMap<string, string>;
   readonly tier: TierWorld | undefined;
   readonly writesCheckpoints?: boolean | undefined;
-  /** Undefined: the node has one shard. */
+  /** Undefined if the node has a single shard. */
   readonly threads: ThreadOptions | undefined;
   connect(host: string, port: number, events: TransportEvents, connected: () => void): Transport;
   /** Forwards a request from the shard to the active controller. */

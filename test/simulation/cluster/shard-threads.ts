@@ -24,7 +24,7 @@ const turnMs = 0.02;
 export const tickMs = 500;
 const smallSlabs = 4;
 
-/** What the shards of a node share with its coordinator. */
+/** The state that a node's shards share with its coordinator. */
 export interface Coordinator {
   readonly environment: ShardEnvironment;
   readonly shared: SharedMetadataWriter;

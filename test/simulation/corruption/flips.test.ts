@@ -1,4 +1,6 @@
-/** Seeded histories with transactions, elections, compaction and sleep, after which any bit of any file is flipped. */
+/**
+ * Runs seeded histories with transactions, elections, compaction and sleep, and then flips random bits in random files.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byLength } from '../../support/nodes/run-length.ts';

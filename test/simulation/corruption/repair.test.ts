@@ -5,7 +5,7 @@ import { errorCode } from '../../../engine/protocol/errors.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
-/** Thirty batches of two records. */
+/** Starts a cluster and writes thirty batches of two records. */
 async function filled(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}): Promise<ScrubbedCluster> {
   const world = await ScrubbedCluster.start({ nodes: 2, ...choices });
   for (let batch = 0; batch < 30; batch++) await world.write(['same', `k${batch}`]);

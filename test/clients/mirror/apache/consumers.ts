@@ -15,7 +15,7 @@ import type { Migration } from './sources.ts';
 
 const protocols = ['classic', 'consumer'] as const;
 
-/** All Java consumers share one virtual machine. */
+/** All Java consumers share one JVM. */
 export class JavaConsumers {
   private readonly program: StartedProgram;
   private count = 0;
@@ -88,7 +88,7 @@ export async function copiesShareOffsets(migration: Migration): Promise<void> {
   );
 }
 
-/** Clients validate their positions after a leader change, by epochs that are far below the partition's. */
+/** After a leader change, clients validate their positions with epochs far below the partition's leader epoch. */
 export async function readsLive(t: TestContext, migration: Migration, java: JavaConsumers): Promise<void> {
   const { cluster } = migration;
   await migration.createTopic('live');

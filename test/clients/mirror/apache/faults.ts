@@ -78,7 +78,7 @@ export async function survivesKills(migration: Migration): Promise<void> {
   }
   await migration.mirrored('busy');
 
-  // Kafka 2.1 then reports a high watermark of 0 for a moment, which is no loss of records.
+  // Kafka 2.1 then briefly reports a high watermark of 0, which must not be mistaken for data loss.
   await Promise.all(from.brokers.map((broker) => broker.kill()));
   await Promise.all(from.brokers.map((broker) => broker.start()));
   await migration.write('busy', ['last']);
@@ -96,7 +96,7 @@ export async function keepsUncleanlyLostRecords(migration: Migration): Promise<v
   await follower.kill();
   await migration.write('lossy', ['lost']);
   await migration.mirrored('lossy');
-  // The source has grown past this log when the mirror next sees it.
+  // By the time the mirror resumes, the source log has grown past the mirrored log.
   await millrace.run('mirror pause lossy');
   await leader.kill();
   await follower.start();

@@ -1,4 +1,4 @@
-/** What a mirror copies from the logs of Apache Kafka. */
+/** Tests mirroring of Apache Kafka's logs. */
 import assert from 'node:assert/strict';
 import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
@@ -9,7 +9,7 @@ import { TieredTopic, tieredAtOnce } from '../../../support/nodes/tiered-topic.t
 import { eventually, until } from '../../../support/nodes/until.ts';
 import { type Migration, recordsIn, valuesIn } from './sources.ts';
 
-/** Kafka 2.1 has only the request that replaces all configs. */
+/** Uses AlterConfigs, because Kafka 2.1 has no IncrementalAlterConfigs. */
 async function replaceConfigs({ source }: Migration, topic: string, values: Record<string, string>): Promise<void> {
   const configs = Object.entries(values).map(([name, value]) => ({ name, value }));
   const resources = [{ resourceType: resourceType.topic, resourceName: topic, configs }];
@@ -61,7 +61,7 @@ export async function keepsTransactions(migration: Migration): Promise<void> {
     const found = await producer.init();
     return found.errorCode === 0 && found;
   });
-  // These versions keep the producer epoch, as all do before Kafka 4.0.
+  // Like all versions before Kafka 4.0, these do not bump the producer epoch.
   const write = async (sequence: number): Promise<void> => {
     assert.deepEqual(await producer.add(identity, [0]), [0]);
     assert.equal(await producer.write(identity, 0, sequence, 9), 0);

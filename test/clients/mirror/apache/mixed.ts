@@ -1,4 +1,4 @@
-/** Clusters that cannot have a mirror, because some node knows nothing of mirroring. */
+/** Clusters that must reject a mirror, because one of their nodes does not support mirroring. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';

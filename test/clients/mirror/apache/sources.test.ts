@@ -1,4 +1,4 @@
-/** Mirrors whose source is Apache Kafka: 4.4, 3.9 with ZooKeeper, and in the long form 2.1. */
+/** Mirrors from Apache Kafka 4.4, 3.9 with ZooKeeper, and, in long runs, 2.1. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { requireKcat } from '../../../support/clients/kcat.ts';

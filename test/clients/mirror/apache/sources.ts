@@ -1,4 +1,4 @@
-/** A source that is Apache Kafka, and a Millrace cluster that mirrors it. */
+/** An Apache Kafka source cluster, and a Millrace cluster that mirrors it. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -33,7 +33,7 @@ export interface Source {
 
 const common = { 'auto.create.topics.enable': 'false', 'log.cleaner.backoff.ms': '100' };
 
-/** Null if the test is skipped. The source ends with the test. */
+/** Returns null if the test is skipped. The source is stopped when the test ends. */
 export async function startSource(t: TestContext, release: Release, brokers: 1 | 2 = 1): Promise<Source | null> {
   if (release === '4.4') return brokers === 1 ? startTiered(t) : startKRaftPair(t);
   if (!requireZooKeeperKafka(t, release)) return null;
@@ -83,7 +83,7 @@ async function startKRaftPair(t: TestContext): Promise<Source | null> {
   return { release: '4.4', bootstrap: cluster.bootstrap(), brokers };
 }
 
-/** Each scenario has a mirror of its own, with the name of its topic. */
+/** Each scenario has its own mirror, named after its topic. */
 export class Migration {
   readonly from: Source;
   readonly cluster: Cluster;
@@ -127,7 +127,7 @@ export class Migration {
     });
   }
 
-  /** One batch, in partition 0. */
+  /** Writes one batch to partition 0. */
   async write(topic: string, values: readonly string[], settings: ProducerSettings = {}): Promise<void> {
     await using producer = this.source.producer(settings);
     await Promise.all(values.map((value) => producer.send({ topic, partition: 0, value })));
@@ -150,7 +150,7 @@ export class Migration {
   }
 }
 
-/** Partition 0, whose last offset must be a record's. */
+/** Reads partition 0, whose last offset must hold a data record. */
 export async function recordsIn(client: Client, topic: string) {
   const [{ offset: end }] = await client.admin.offsets([{ topic, partition: 0, at: 'latest' }]);
   await using reader = client.reader({ partitions: [{ topic, partition: 0, from: 'earliest' }] });

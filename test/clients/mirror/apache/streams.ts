@@ -1,4 +1,7 @@
-/** Kafka Streams with exactly_once_v2, a repartition topic and a changelog moves from Apache Kafka to Millrace. */
+/**
+ * Migrates a Kafka Streams application from Apache Kafka to Millrace. It uses exactly_once_v2, a repartition topic and
+ * a changelog.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -18,7 +21,7 @@ const artifacts = [
 ];
 const words = ['one', 'two', 'three'];
 
-/** Without a cache, the output has each count of each word, so a lost or repeated record shows. */
+/** With caching off, the output contains every intermediate count, which exposes lost or duplicated records. */
 function followCounts(client: Client, topic: string) {
   const reader = client.reader({ topics: [topic], from: 'earliest', isolation: 'read_committed' });
   const counts = new Map(words.map((word) => [word, 0]));
@@ -38,7 +41,7 @@ function followCounts(client: Client, topic: string) {
 
 export interface StreamsCase {
   readonly protocol: 'classic' | 'streams';
-  /** Otherwise it restores its store from the mirrored changelog. */
+  /** If false, the application restores its store from the mirrored changelog. */
   readonly keepsState: boolean;
 }
 
@@ -66,7 +69,7 @@ export async function movesStreams(t: TestContext, migration: Migration, { proto
   await using counts = followCounts(local, output);
   await before.until(() => write(source).then(async () => (await counts.min()) >= 100), 'counts are mirrored');
 
-  // The input goes on while the application stops, so some of it is left for Millrace.
+  // Keep producing while the application stops, so that some input is left to process on Millrace.
   const stoppedMs = performance.now();
   await Promise.all([before.stop(), write(source)]);
   await write(source);

@@ -1,4 +1,4 @@
-/** What applications were told about one partition, and the checks of both clusters against that. */
+/** Tracks the acknowledged writes and commits of one partition, and checks both clusters against them. */
 import assert from 'node:assert/strict';
 import type { OperatedSite } from '../site.ts';
 
@@ -10,9 +10,9 @@ export class Ledger {
   startOffset = 0;
   /** The acknowledged values of the source, by offset. */
   source: string[] = [];
-  /** The same for the destination, while the topic is writable there. */
+  /** The acknowledged values of the destination, while the topic is writable there. */
   own: string[] | null = null;
-  /** What groups have committed at the destination. */
+  /** The offsets committed at the destination, by group. */
   readonly commits = new Map<string, number>();
 
   constructor(topic: string, partition: number) {
@@ -26,7 +26,7 @@ export class Ledger {
     return different < 0 ? this.source.length : different;
   }
 
-  /** The source has records that no mirror will copy. */
+  /** Whether the source has records that no mirror will copy. */
   get isStale(): boolean {
     return this.commonCount < this.source.length;
   }
@@ -53,7 +53,7 @@ export class Ledger {
     for (const group of this.own === null ? groups : []) await this.assertOffset(group, source, destination);
   }
 
-  /** The group would neither repeat what it has processed at the source, nor be beyond the log. */
+  /** Checks that the group's offset at the destination neither repeats nor skips records. */
   async assertOffset(group: string, source: OperatedSite, destination: OperatedSite): Promise<void> {
     const [there, here] = await Promise.all(
       [source, destination].map((site) => site.committed(group, this.topic, this.partition)),
@@ -72,7 +72,9 @@ export class Ledger {
     }
   }
 
-  /** The destination is about to be mirrored again. It loses its own records, and keeps its offsets up to there. */
+  /**
+   * Prepares for mirroring to resume. The destination loses its own records, and its offsets are clamped accordingly.
+   */
   async rejoin(destination: OperatedSite): Promise<void> {
     for (const group of groups)
       this.commits.set(

@@ -72,7 +72,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
       await this.append(ledger, ledger.own ? this.destination : this.source, ledger.own ?? ledger.source);
   }
 
-  /** After a cutover, this is a producer that was forgotten. */
+  /** After a cutover, this simulates a producer that was never migrated. */
   async writeAtSource() {
     const ledger = pick(this.random, this.ledgers);
     await this.append(ledger, this.source, ledger.source);

@@ -31,7 +31,7 @@ const weights = {
   prune: 1,
 };
 
-/** With these, the cleaner works as soon as the policy lets it. */
+/** These configs make the cleaner run as soon as the cleanup policy allows. */
 const eager = { 'segment.ms': '5', 'min.cleanable.dirty.ratio': '0.0' };
 const compact = { 'cleanup.policy': 'compact,delete' };
 const changes = [compact, { 'delete.retention.ms': '0' }, { 'max.message.bytes': '99999' }];
@@ -40,7 +40,7 @@ const newLog = (): Log => ({ startOffset: 0, records: [], offsets: {} });
 
 export class History {
   readonly model = new Model();
-  /** What each step did, for the report of a failure. */
+  /** A log of the steps, for failure reports. */
   readonly lines: string[] = [];
   /** The spans in which markers were written. */
   readonly markerSpans: { fromMs: number; toMs: number }[] = [];
@@ -70,7 +70,7 @@ export class History {
     return this.timed(kind, () => this[kind]());
   }
 
-  /** The cluster is lost with all that came after its last backup, and a new one is restored from that. */
+  /** Loses the cluster and everything since its last backup, and restores a new cluster from that backup. */
   async loseCluster(): Promise<void> {
     const { model, random, place } = this;
     if (model.backups.length === 0) await this.step('backUp');
@@ -103,7 +103,7 @@ export class History {
     assert.equal(new Set(ids).size, ids.length, 'two producers have one id');
   }
 
-  /** Every acknowledged record is in the cluster, also those of producers that outlived an earlier one. */
+  /** Checks that the cluster has every acknowledged record, even from producers that outlived an earlier cluster. */
   async checkCluster(): Promise<void> {
     for (const copier of this.copiers) if (copier.topics.size > 0) await this.timed('end', () => copier.end(true));
     for (const [name, topic] of this.model.state) this.model.checkExact(name, await this.site.read(name), topic);

@@ -1,4 +1,6 @@
-/** What was committed when, and what a restore may make of it. It knows nothing of segments, markers or manifests. */
+/**
+ * Models the committed state over time, and the valid results of a restore. It ignores segments, markers and manifests.
+ */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import type { DifferenceKind, RestoreDifference } from '../../../../cli/millrace/restore/differences.ts';
@@ -12,9 +14,9 @@ export interface ModelRecord {
 
 export interface Log {
   startOffset: number;
-  /** The committed ones, by offset. The model also keeps those that were deleted or compacted. */
+  /** The committed records in offset order, including deleted and compacted ones. */
   records: ModelRecord[];
-  /** By group. */
+  /** Committed offsets, by group. */
   offsets: Record<string, number>;
 }
 
@@ -44,12 +46,12 @@ export interface ModelBackup {
 }
 
 export interface Restored {
-  /** `timeMs` is the time whose state the plan says the topic gets. */
+  /** `timeMs` is the point in time to which the plan restores the topic. */
   readonly topics: ReadonlyMap<string, TopicState & { readonly timeMs: number }>;
   readonly differences: readonly RestoreDifference[];
 }
 
-/** The value of a record whose timestamp is a minute older than its write begins with this. */
+/** The value prefix of records whose timestamps are backdated by a minute. */
 export const replayed = 'replayed';
 
 export class Model {
@@ -64,7 +66,7 @@ export class Model {
     this.moments.push({ fromMs, toMs, state: structuredClone(this.state) });
   }
 
-  /** Throws unless the restore to that time equals one state of that time, or has announced how it differs. */
+  /** Throws unless the restore matches a possible state at `atMs`, or has reported how it differs. */
   check(restored: Restored, atMs: number, wanted: string | null): void {
     const faults: string[] = [];
     for (const state of this.statesAt(atMs)) {
@@ -119,7 +121,7 @@ export class Model {
     }
   }
 
-  /** For a state that a backup has. */
+  /** Checks a topic against a state that a backup captured exactly. */
   checkExact(name: string, topic: TopicState, expected: TopicState): void {
     assert.deepEqual(topic.configs, expected.configs, `configuration of ${name}`);
     assert.equal(topic.logs.length, expected.logs.length, `partitions of ${name}`);
@@ -187,7 +189,7 @@ function tableOf(records: readonly ModelRecord[]): Map<string, string | null> {
   return new Map([...new Map(records.map(({ key, value }) => [key, value]))].filter(([, value]) => value !== null));
 }
 
-/** What the plan has said about one topic. */
+/** The differences that the plan reported for one topic. */
 class Announced {
   private readonly all: readonly RestoreDifference[];
   private readonly own: readonly RestoreDifference[];
@@ -197,7 +199,7 @@ class Announced {
     this.own = all.filter((each) => (each.topic ?? topic) === topic);
   }
 
-  /** `isNamed`: a sentence about all topics does not count. */
+  /** With `isNamed`, differences that apply to all topics do not count. */
   has(kind: DifferenceKind, partition?: number, isNamed = false): boolean {
     return this.about(kind, partition).some(({ topic }) => !isNamed || topic !== null);
   }

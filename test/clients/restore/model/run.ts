@@ -1,4 +1,4 @@
-/** Runs seeds of the model: a random history, and restores of it to random times into a second node. */
+/** For each seed, generates a random history and restores it to random points in time on a second node. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { makeTempDir, removeTempDir } from '../../../support/nodes/temp-dir.ts';
@@ -35,7 +35,7 @@ export class ModelRun {
     return new ModelRun(tier, target);
   }
 
-  /** The seed decides the steps. When markers are written and when the cleaner runs is left to the node. */
+  /** The seed determines the steps, but not the timing of markers or of the cleaner. */
   async seed(seed: number): Promise<void> {
     const random = new SeededRandom(seed);
     const place = join(this.tier, `seed-${seed}`);

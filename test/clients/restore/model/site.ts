@@ -1,4 +1,4 @@
-/** A cluster of one node, the commands that the model runs on it, and what it holds. */
+/** A single-node cluster, with helpers to run the model's commands and read its contents. */
 import assert from 'node:assert/strict';
 import type { RestoreDifference } from '../../../../cli/millrace/restore/differences.ts';
 import { type Client, connect } from '../../../../client/client.ts';
@@ -79,7 +79,7 @@ export class Site {
     return { topics, differences: summary.differences };
   }
 
-  /** What a consumer with read_committed gets. No transaction may be open. */
+  /** Reads the topic with read_committed. No transaction may be open. */
   async read(topic: string): Promise<TopicState> {
     const { client } = this;
     const [described] = await describeConfigs(client, [{ type: resourceType.topic, name: topic }]);
@@ -107,7 +107,7 @@ export class Site {
     return { configs: Object.fromEntries(configs), logs };
   }
 
-  /** Also waits until the groups have lost their offsets in it. */
+  /** Also waits until the groups' offsets for the topic are deleted. */
   async deleteTopic(name: string): Promise<void> {
     await this.client.admin.deleteTopic(name);
     for (const group of groupNames) {

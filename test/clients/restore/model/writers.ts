@@ -18,7 +18,7 @@ export interface Target extends TopicPartition {
 
 export type NewRecords = readonly Omit<ModelRecord, 'offset'>[];
 
-/** Makes segments of a few batches. */
+/** Pads records so that a segment holds only a few batches. */
 const padding = [{ key: Buffer.from('padding'), value: Buffer.alloc(150) }];
 
 /** An idempotent producer. It may outlive its cluster. */
@@ -58,15 +58,17 @@ export class Writer {
   }
 }
 
-/** Writes records and the offsets of the group of its own name in transactions. */
+/** A transactional producer that writes records, and commits offsets for the group of the same name. */
 export class Copier extends Writer {
   readonly name: string;
   /** The topics of the open transaction. */
   readonly topics = new Set<string>();
-  /** Just before its last transaction ended; a busy producer has stamped its next records by then. */
+  /**
+   * A time just before the last transaction ended. A busy producer has already timestamped its next records by then.
+   */
   earlyMs: number | null = null;
   private readonly client: Client;
-  /** KIP-890. */
+  /** Whether each transaction bumps the producer epoch (KIP-890). */
   private readonly hasOwnEpochs: boolean;
   private onCommit: (() => void)[] = [];
 

@@ -24,7 +24,7 @@ test("each mutation's target text occurs exactly once in its module", () => {
 });
 
 for (const name of quick) {
-  test(`a mutation is found: ${name}`, async () => {
+  test(`the checkers detect the mutation: ${name}`, async () => {
     const mutation = mutations.find((each) => each.name === name);
     assert.ok(mutation !== undefined);
     const { seeds, how } = await findMutation({ ...mutation, seeds: 60 });

@@ -14,7 +14,7 @@ test(`no delayed record is lost, duplicated, delivered early or stuck: seeds 1 t
 const ofDelays = mutations.filter(({ withDelays }) => withDelays === true);
 
 for (const mutation of byLength([], ofDelays)) {
-  test(`a mutation is found: ${mutation.name}`, async () => {
+  test(`the checkers detect the mutation: ${mutation.name}`, async () => {
     assert.notEqual((await findMutation(mutation)).seeds, null, 'no seed fails');
   });
 }

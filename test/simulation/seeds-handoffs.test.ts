@@ -8,7 +8,7 @@ import { findMutation } from './mutations/find-mutation.ts';
 import { range, withGroups } from './run-seeds.ts';
 
 const kind = { withData: true, withHandoffs: true };
-/** Only the long form runs enough seeds to hit these paths reliably. */
+/** Only long runs have enough seeds to hit these paths reliably. */
 const rare = ['handoff of a sleeping leader', 'handoff: another shard dies', 'handoff with unflushed sealed segments'];
 const common = [...handoffPaths, ...plainHandoffPaths].filter((path) => !rare.includes(path));
 

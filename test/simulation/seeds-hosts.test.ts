@@ -6,14 +6,14 @@ import { hostMutations } from './hosts/mutations.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { range } from './run-seeds.ts';
 
-/** The short form has the first seed that finds each mutation. */
+/** Short runs use the first seed that detects each mutation. */
 const seeds = byLength([1, 4, 7, 22, 23, 31], [...range(1, 200)]);
 
 test(`a failed host is replaced in time, and no other broker is fenced early: ${seeds.length} seeds`, (t) =>
   assertSeedsHold(t, seeds, { withHosts: true }));
 
 for (const last of byLength([], [10])) {
-  test(`no record is lost when hosts vanish: seeds 1 to ${last}`, (t) =>
+  test(`no record is lost when hosts become unreachable: seeds 1 to ${last}`, (t) =>
     assertSeedsHold(t, range(1, last), { withHosts: true, withData: true }));
 }
 

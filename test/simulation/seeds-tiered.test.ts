@@ -24,7 +24,7 @@ test('an object uploaded after a newer leader deleted its segment is not orphane
 const ofTier = mutations.filter(({ withTier }) => withTier === true);
 
 for (const mutation of byLength([], ofTier)) {
-  test(`a mutation is found: ${mutation.name}`, async () => {
+  test(`the checkers detect the mutation: ${mutation.name}`, async () => {
     assert.notEqual((await findMutation(mutation)).seeds, null, 'no seed fails');
   });
 }

@@ -69,7 +69,7 @@ export interface SimulationOptions {
   readonly echo?: (line: string) => void;
   /** Runs complete brokers with shards, and produces and consumes records. */
   readonly withData?: boolean;
-  /** Producers use transactions: on whole brokers with `withData`, otherwise in short scenarios (./scenarios). */
+  /** Enables transactions, on complete brokers with `withData` and otherwise in short scenarios (./scenarios). */
   readonly withTransactions?: boolean;
   /** With `withData`: most records are delayed. */
   readonly withDelays?: boolean;

@@ -61,7 +61,9 @@ export class ScrubbedCluster {
     return partition;
   }
 
-  /** Appends one batch; with a producer, to its transaction. `-key` is a tombstone, which the model does not track. */
+  /**
+   * Appends one batch, in a transaction if `producer` is given. `-key` is a tombstone, which the model does not track.
+   */
   async write(keys: readonly string[], producer?: number): Promise<void> {
     await this.append((baseOffset, partitionLeaderEpoch) => {
       const ofProducer = producer && {
@@ -162,7 +164,7 @@ export class ScrubbedCluster {
     return findingsOf(status);
   }
 
-  /** What a read_committed consumer gets from a replica. */
+  /** Reads a replica as a read_committed consumer would. */
   async consume(id: number): Promise<Map<number, string>> {
     const { log } = await this.replica(id);
     const seen = new Map<number, string>();

@@ -1,4 +1,4 @@
-/** A day of the soak's load in the simulator: `node test/simulation/day/main.ts [--hours 24] [--seed 1] [--out PATH]`. */
+/** Simulates a day of soak test load: `node test/simulation/day/main.ts [--hours 24] [--seed 1] [--out PATH]`. */
 import { parseArgs } from 'node:util';
 import { judge, saverOf } from '../../../bench/soak/outcome.ts';
 import { simulateSoak } from './simulated-stage.ts';

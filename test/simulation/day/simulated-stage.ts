@@ -70,7 +70,7 @@ function setupOf(world: World, { beatMs, properties }: DayOptions): Setup {
     snapshotEveryBytes: metadataBytes,
     retentionBytes: metadataBytes,
     fetchMaxBytes: 1 << 20,
-    // Idle fetches would be most of the events.
+    // Otherwise, idle fetches would account for most events.
     properties: new Map(
       Object.entries({ ...soakProperties(beatMs), 'replica.fetch.wait.max.ms': '2000', ...properties }),
     ),

@@ -63,7 +63,7 @@ export class BitFlips {
     // No CRC covers the first bytes of a batch.
     const positionBytes = random.below(Math.min(intact.length, random.oneIn(4) ? 17 : intact.length));
     const bit = random.below(8);
-    // A harmless flip in a comment stays, and may have disabled the checksum.
+    // A harmless flip in a comment is never repaired, and may have disabled the file's checksum.
     if (path === metaPropertiesFileName) flipped.add(`${node.id}/${path}`);
     coverage.count(flipIn(kind));
     trace.note(`${node.id}: bit ${bit} at ${positionBytes} of ${path} is flipped`);

@@ -1,6 +1,6 @@
 /**
- * Removes, truncates or corrupts the files of one replica at a time: of the data topic or an internal one, of a leader or a
- * follower, asleep, awake or stopped. The other replicas are intact, so the usual checkers must still hold.
+ * Removes, truncates or corrupts the files of one replica at a time. It may belong to any topic, be a leader or a
+ * follower, and be asleep, awake or stopped. The other replicas are intact, so the usual invariants must still hold.
  */
 import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
@@ -66,8 +66,8 @@ export class Damage {
   }
 
   /**
-   * Nothing checks a log that is open and not read, or a batch whose end was overwritten with zeros by a later append.
-   * The operator removes such a log while its broker is stopped.
+   * Damage goes undetected in an open log that is never read, or when a later append zero-fills the end of a batch. The
+   * operator removes such a log while its broker is stopped.
    */
   async repair(look: () => void): Promise<void> {
     const { scheduler } = this.cluster.world;

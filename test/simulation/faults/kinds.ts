@@ -124,7 +124,8 @@ const begins = {
   },
   'bit flip': (cluster, random) => {
     const { disk, data } = anyNode(cluster, random);
-    // Only on a running node, whose data the receivers validate. Recovery cannot distinguish a flip from a torn write.
+    // Flip bits only on a running node, whose receivers validate the data. Recovery would mistake a flip for a torn
+    // write.
     if (data === null) return null;
     disk.rotDue = 1;
     return () => {

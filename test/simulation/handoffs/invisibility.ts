@@ -34,7 +34,7 @@ export class Invisibility {
   private readonly cluster: Cluster;
   /** The epochs of each partition when it was first seen. */
   private readonly epochs = new Map<string, string>();
-  /** By partition of the data topic: an end offset that is not committed yet. */
+  /** An uncommitted end offset for each partition of the data topic. */
   private readonly uncommitted = new Map<number, { endOffset: number; sinceMs: number }>();
 
   constructor(cluster: Cluster) {

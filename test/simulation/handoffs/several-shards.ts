@@ -119,7 +119,7 @@ export class SeveralShards implements ShardThreads {
   }
 
   send(shard: number, message: PublisherMessage): void {
-    // Shared memory is not cloned, because the simulated waits know each buffer by its identity.
+    // Shared memory is not cloned, because simulated waits look up buffers by identity.
     const copy = message.kind === 'segments' ? message : structuredClone(message);
     if (message.kind === 'segments' && shard === 0) this.#post(this.placement.runningShards, copy);
     this.#post(shard, copy);
@@ -225,7 +225,7 @@ export class SeveralShards implements ShardThreads {
     if (this.#isServing) clock.schedule(random.below(50), () => thread.reports.post({ kind: 'ready' }));
   }
 
-  /** As in workers/shard.ts. */
+  /** Mirrors the command handling in workers/shard.ts. */
   #handleCommand(thread: Thread, command: Command): void {
     const { shard, reports } = thread;
     switch (command.kind) {

@@ -86,7 +86,7 @@ export class Hosts implements LineWorld {
     this.onlyTheVanished.lost(from, to);
   }
 
-  /** A controller has logged that it fences a broker. */
+  /** Called when a controller logs that it is fencing a broker. */
   fences(controllerId: number, { brokerId, why }: { readonly brokerId: number; readonly why: string }): void {
     if (why === 'its session has timed out') return;
     this.cluster.world.coverage.count('a broker is fenced early');

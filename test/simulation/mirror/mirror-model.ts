@@ -1,9 +1,9 @@
 /**
- * What must be true of a mirror:
- * - Each replica holds batches of one history of one source topic, at their offsets.
- * - Committed records stay, unless the operator truncates them.
+ * The invariants of a mirror:
+ * - Each replica holds batches from one history of one source topic, at their original offsets.
+ * - Committed records are kept unless the operator truncates them.
  * - A reported divergence is real.
- * - In the end, each replica has what the source has; or after a failover, no open transaction and no producer.
+ * - Each replica eventually matches the source. After a failover, it has no open transactions or producer state.
  */
 import { markerEpochOf, mirrorEpochLead } from '../../../engine/base/mirror.ts';
 import type { PartitionFailure } from '../../../engine/protocol/mirror-report.ts';
@@ -42,7 +42,7 @@ export class MirrorModel {
     this.#committed = original.logs.map(() => 0);
   }
 
-  /** The leader and the replicas of each partition, as the active controller has them. */
+  /** The leader and replicas of each partition, according to the active controller. */
   get states() {
     return this.#cluster.leadersImage?.committed.partitions(this.topicId)?.states() ?? [];
   }

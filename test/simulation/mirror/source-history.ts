@@ -1,4 +1,4 @@
-/** What happens at a mirror's source: records, transactions, elections, retention, compaction and outages. */
+/** Generates events at a mirror's source: records, transactions, elections, retention, compaction and outages. */
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { World } from '../world/world.ts';
 import type { SourceCluster } from './source-cluster.ts';

@@ -22,9 +22,9 @@ export interface Mutation {
   readonly withShares?: boolean;
   /** Uses seeds with delayed records. */
   readonly withDelays?: boolean;
-  /** Uses seeds with tiered storage, on whole brokers. */
+  /** Uses seeds with tiered storage, on complete brokers. */
   readonly withTier?: boolean;
-  /** Uses seeds in which hosts vanish. */
+  /** Uses seeds in which hosts become unreachable. */
   readonly withHosts?: boolean;
   /** Uses seeds in which the files of replicas are damaged. */
   readonly withDamage?: boolean;

@@ -243,7 +243,7 @@ export class ScenarioNode {
     start();
   }
 
-  /** The process ends, and loses everything in its memory. */
+  /** Kills the process, which loses all its in-memory state. */
   kill(): void {
     this.life.die();
   }

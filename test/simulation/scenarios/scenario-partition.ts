@@ -38,7 +38,7 @@ export class SharedPartition {
     this.leader = leader;
   }
 
-  /** Followers copy from this leader from now on, unless they already know a later one. */
+  /** Makes followers replicate from this leader, unless they already know a newer one. */
   handTo(next: LedPartition): void {
     if (next.leaderEpoch > (this.#last?.leaderEpoch ?? -1)) this.#last = next;
   }
@@ -63,7 +63,7 @@ export interface LedPartitionOptions {
   readonly random: SeededRandom;
 }
 
-/** A partition on its leader: the engine's queue of appends, over a log in memory. */
+/** A leader replica, which runs the engine's append queue over an in-memory log. */
 export class LedPartition {
   readonly log: LeaderLog;
   readonly shared: SharedPartition;
@@ -138,7 +138,7 @@ export class LedPartition {
     this.waiters.notify();
   }
 
-  /** This node has learned that another one leads. */
+  /** Called when this node learns that it is no longer the leader. */
   end(): void {
     this.isOver = true;
     this.#queue.submit();

@@ -205,7 +205,7 @@ export class Scenario implements TransactionWorld {
     await scheduler.run(scheduler.nowMs + this.#random.below(50), look);
   }
 
-  /** The process ends, and others take over its partitions. */
+  /** Kills the process, and moves its leaderships to other nodes. */
   kill(node: ScenarioNode): void {
     if (!node.life.isAlive) return;
     node.kill();

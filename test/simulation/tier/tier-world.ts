@@ -105,7 +105,7 @@ export class TierWorld {
     return new Promise((resolve) => clock.schedule(delayMs, resolve));
   }
 
-  /** Takes some time, and the node may die within it. */
+  /** Simulates a call's latency, during which the node may be killed. */
   private step(nodeId: number, clock: Clock): Promise<void> {
     const { scheduler, coverage, trace } = this.cluster.world;
     if (this.isFaulty && this.mayKill && this.random.oneIn(this.killOneIn)) {

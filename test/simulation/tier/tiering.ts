@@ -25,7 +25,7 @@ export const tierPaths = [
   'the bucket fails: lost-response',
 ] as const;
 
-/** Segments leave the disk as soon as they are in the tier. */
+/** Local segments are deleted as soon as they are tiered. */
 export const tieredConfigs = [
   { name: 'remote.storage.enable', value: 'true' },
   { name: 'local.retention.bytes', value: '1' },

@@ -100,7 +100,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     return commitOffsets(this.options, this.client, this.member, this.#owned);
   }
 
-  /** Joins again after errors, with a new id if the group does not know the old one. */
+  /** Rejoins after an error, with a new member ID if the old one is unknown. */
   #refused(code: number | null): void {
     switch (code) {
       case 0:

@@ -19,7 +19,7 @@ const firstLife = 9_000;
 /** Adapts a cluster of complete brokers for transactional clients. */
 export function transactionWorldOf(cluster: Cluster, client: AdminClient): TransactionWorld {
   const { world, setup, network } = cluster;
-  // Without transactions, this must not change the random numbers that others draw.
+  // Without transactions, this must not change the random numbers that other components draw.
   const moves = setup.transactions === 0 ? null : new PartitionMoves(cluster, client, world.chance());
   const random = setup.transactions === 0 ? new SeededRandom(0) : world.chance();
   let lives = firstLife;

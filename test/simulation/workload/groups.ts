@@ -130,7 +130,7 @@ export class Groups {
     }
   }
 
-  /** Stops membership changes, and ensures that every place has a running process. */
+  /** Stops membership changes, and ensures that every member slot has a running process. */
   calm(): void {
     this.#endDoubles();
     for (const place of this.#places) {

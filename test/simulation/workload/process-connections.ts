@@ -54,8 +54,7 @@ export class ProcessConnections {
   }
 
   /**
-   * Null if there was no response; the request may still have been carried out. A process that is gone gets no
-   * response.
+   * Returns null if there was no response, although the request may have taken effect. A dead process gets no response.
    */
   send<Response>(
     to: number,

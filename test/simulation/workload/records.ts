@@ -33,7 +33,7 @@ interface PartitionModel {
   isInsisting: boolean;
 }
 
-/** Responses after which a batch is sent again. */
+/** Errors after which a batch is retried. */
 const retriable: ReadonlySet<number> = new Set([
   errorCode.REQUEST_TIMED_OUT,
   errorCode.NOT_LEADER_OR_FOLLOWER,

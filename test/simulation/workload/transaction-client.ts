@@ -54,7 +54,7 @@ const elsewhere: ReadonlySet<number | null> = new Set([
   errorCode.NOT_COORDINATOR,
   errorCode.COORDINATOR_NOT_AVAILABLE,
 ]);
-/** After these errors a batch is sent again. */
+/** Errors after which a batch is retried. */
 const retriable: ReadonlySet<number | null> = new Set([
   null,
   errorCode.REQUEST_TIMED_OUT,
@@ -122,7 +122,7 @@ export class TransactionClient {
     this.epoch = producerEpoch;
   }
 
-  /** Only clients of the older protocol do this. */
+  /** Only clients of the older protocol add partitions explicitly. */
   async addPartitions(partitions: readonly number[]): Promise<number | null> {
     const { transactionalId, producerId, producerEpoch } = this.#identity;
     const message = {

@@ -18,7 +18,7 @@ export interface TransactionWorld {
   readonly world: World;
   readonly setup: Pick<Setup, 'dataPartitions' | 'groupPartitions' | 'timeScale' | 'transactions'>;
   ways(life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientWays;
-  /** A client process has ended, and its connections with it. */
+  /** Called when a client process dies, which closes its connections. */
   processDied(life: ProcessLife): void;
   /**
    * Called before a transactional ID's first use. Some IDs get a producer ID whose epochs are nearly exhausted.
@@ -26,7 +26,7 @@ export interface TransactionWorld {
    * @returns false if that write is still in doubt, in which case the ID cannot be used.
    */
   prepare(transactionalId: string): Promise<boolean>;
-  /** The term of the coordinator that has this id; -1 if that is not known. */
+  /** Returns the term of this ID's coordinator, or -1 if it is unknown. */
   coordinatorTerm(transactionalId: string): number;
   /** Whether the node is known to be a stale coordinator for this ID. */
   isDeposed(transactionalId: string, nodeId: number): boolean;

@@ -49,7 +49,7 @@ export class Transactions {
     const { setup, world } = env;
     const { transactions } = setup;
     this.#env = env;
-    // Without transactions, this must not change the random numbers that others draw.
+    // Without transactions, this must not change the random numbers that other components draw.
     const random = transactions === 0 ? new SeededRandom(0) : world.chance();
     this.#random = random;
     this.#places = Array.from({ length: transactions }, (_, index): Place => {
@@ -148,7 +148,7 @@ export class Transactions {
     this.#run(process.run());
   }
 
-  /** Stops replacing processes, and ensures that every place has one. */
+  /** Stops replacing processes, and ensures that every transactional ID has a running process. */
   calm(): void {
     const current = new Set(this.#places.map(({ process }) => process));
     for (const process of this.#processes) if (!current.has(process)) process.end();

@@ -28,7 +28,7 @@ function isOfReplica(path: string): boolean {
   return /^[^/]+-\d+/.test(path) && !path.startsWith('__cluster_metadata-0');
 }
 
-/** A machine's disk: it outlives the processes that use it, and keeps what they had made durable. */
+/** A machine's disk, which keeps durable data across process restarts. */
 export class MachineDisk {
   isFull = false;
   /** The number of upcoming operations that fail with EIO. */
@@ -120,7 +120,7 @@ export class MachineDisk {
     return Object.fromEntries(paths.map((path) => [path, this.#store.file('read', path).content.copy()]));
   }
 
-  /** Another program changes a file, whether a broker runs or not. */
+  /** Simulates another program modifying a file, whether or not the broker is running. */
   damage(step: StoreStep): void {
     this.#store.apply(step);
     this.#hit('damaged file');

@@ -14,7 +14,7 @@ export interface TimeOfNode {
   wallOffsetMs: number;
 }
 
-/** The clocks of one process: monotonic time at the machine's own pace, wall time that may jump. */
+/** A process's monotonic clock, which may drift, and its wall clock, which may jump. */
 export class NodeClock implements Clock {
   readonly #scheduler: Scheduler;
   readonly #life: ProcessLife;

@@ -24,7 +24,10 @@ const installTimeoutMs = 600_000;
 
 const classpaths = new Map<KafkaRelease, string | null>();
 
-/** A Java class path (`<directory>/*`) with Apache Kafka's jars, installed if need be; null without Java or Maven. */
+/**
+ * Returns the class path (`<directory>/*`) of Apache Kafka's jars, installing them if needed. Null without Java or
+ * Maven.
+ */
 export function apacheKafkaClasspath(release: KafkaRelease = 'newest'): string | null {
   let classpath = classpaths.get(release);
   if (classpath === undefined) {
@@ -97,7 +100,7 @@ function tryLock(lock: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     const made = statSync(lock, { throwIfNoEntry: false });
-    // Left behind by a process that was killed.
+    // A stale lock was left behind by a killed process.
     if (made !== undefined && Date.now() - made.mtimeMs > installTimeoutMs)
       rmSync(lock, { recursive: true, force: true });
     return false;

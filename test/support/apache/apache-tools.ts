@@ -64,7 +64,7 @@ interface Call {
   readonly timer: NodeJS.Timeout;
 }
 
-/** Starts the virtual machine with the first call; calls are run one at a time, in order. */
+/** Starts the JVM on the first call. Calls run one at a time, in order. */
 export class ApacheTools {
   #child: ChildProcessWithoutNullStreams | null = null;
   #calls: Call[] = [];

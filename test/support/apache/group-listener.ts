@@ -25,7 +25,7 @@ export class Listener {
     return this.topicIds.get(name) ?? 'AAAAAAAAAAAAAAAAAAAAAQ';
   }
 
-  /** Sends a request on a connection of its own and keeps the response. */
+  /** Sends a request on a new connection, and records the response. */
   async say(label: string, key: number, version: number, message: object): Promise<Record<string, unknown>> {
     const response = await this.ask(key, version, message);
     this.told.push([label, this.plain(response)]);
@@ -102,7 +102,7 @@ export function joining(groupId: string, more: Joining = {}): object {
   };
 }
 
-/** A subscription of version 0 as consumers write it. */
+/** Encodes a version 0 consumer subscription. */
 export function subscription(topics: readonly string[]): Uint8Array {
   const parts = [Buffer.from([0, 0]), int32(topics.length)];
   for (const topic of topics) parts.push(Buffer.from([0, topic.length]), Buffer.from(topic));

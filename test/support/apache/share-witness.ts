@@ -37,7 +37,9 @@ export class ShareWitness {
     this.groupId = groupId;
   }
 
-  /** Both internal topics have one partition. The group has no assignment interval, so that time plays no part. */
+  /**
+   * Both internal topics have one partition. The group has no assignment interval, so results do not depend on timing.
+   */
   static async start(port: number, groupId: string, t: { after(run: () => void): void }): Promise<ShareWitness> {
     const witness = new ShareWitness(await NodeClient.connect(port, t), port, groupId);
     await awaitCoordinators(witness.client);

@@ -73,6 +73,6 @@ export async function startSideBySide(): Promise<SideBySide> {
 function startWithTheirProperties(): Promise<Millrace> {
   const places = plainProperties(0, 0, '');
   const properties = Object.entries(plainNode(0, 0, '')).filter(([key]) => !(key in places));
-  // A key that Apache Kafka does not have would be described once it is set.
+  // A Millrace-only key would appear in the described configs once it is set.
   return startMillrace({ properties: Object.fromEntries(properties), without: ['millrace.metrics.listener'] });
 }

@@ -13,7 +13,7 @@ export type Keys = Readonly<Record<string, string>>;
 
 const readIfThere = (path: string) => (existsSync(path) ? readFileSync(path) : null);
 
-/** Collects calls, and makes them in one Java process. */
+/** Queues calls, and runs them all in one JVM. */
 export class JavaCalls {
   private readonly root = makeTempDir('millrace-rsm-');
   private readonly lines: string[] = [];

@@ -80,7 +80,7 @@ const quietLog = {
 
 const classpaths = new Map<ZooKeeperRelease, string>();
 
-/** Installs the jars if need be, or skips the test. Returns whether the test can go on. */
+/** Installs the jars if needed, or skips the test. Returns whether the test can continue. */
 export function requireZooKeeperKafka(t: Skippable, release: ZooKeeperRelease = '3.9'): boolean {
   const artifacts = [...releases[release].artifacts, 'org.slf4j:slf4j-reload4j:1.7.36'];
   const classpath = requireJars(t, `zookeeper-kafka-${release}`, artifacts);

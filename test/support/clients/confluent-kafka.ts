@@ -5,7 +5,7 @@
 import type { Skippable } from '../nodes/skip.ts';
 import { requirePythonPackage } from './python-package.ts';
 
-/** The environment in which Python finds the package, which is installed once; null if the test is skipped. */
+/** Installs the package once, and returns the environment that Python needs to find it. Null if the test is skipped. */
 export function requireConfluentKafka(t: Skippable): Readonly<Record<string, string>> | null {
   return requirePythonPackage(t, 'confluent-kafka[schemaregistry,avro,json,protobuf]', '2.16.1');
 }

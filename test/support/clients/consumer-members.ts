@@ -1,4 +1,4 @@
-/** Members of groups of the consumer protocol. Tests send their heartbeats. */
+/** Consumer protocol group members whose heartbeats are driven by the test. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ConsumerGroupHeartbeatRequest } from '#engine/protocol/generated/consumer-group-heartbeat-request.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';

@@ -5,7 +5,7 @@ import { fetch, newProducerId, produce } from './calls.ts';
 import { batchOf } from './messages.ts';
 import { TestConnection, wasClosed } from './test-connection.ts';
 
-/** Responses after which an idempotent producer sends the same batch again. */
+/** Errors after which an idempotent producer retries the batch. */
 const retriable: ReadonlySet<number> = new Set([
   errorCode.REQUEST_TIMED_OUT,
   errorCode.NOT_LEADER_OR_FOLLOWER,

@@ -41,7 +41,7 @@ export interface LoadProducerOptions {
 export class LoadProducer {
   readonly options: LoadProducerOptions;
   readonly acknowledged: Acknowledged[] = [];
-  /** Values whose fate is unknown: their connection broke, and they were not sent again. */
+  /** Values with an unknown outcome, because their connection broke and they were not retried. */
   readonly unknown: string[] = [];
   #pending: Batch[] = [];
   #nextNumber = 0;

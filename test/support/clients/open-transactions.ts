@@ -5,7 +5,7 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 
-/** The last version that leaves it to the producer to add partitions to its transaction. */
+/** The last Produce version in which the producer must add partitions to its transaction explicitly. */
 const produceVersion = 11;
 const hourMs = 3_600_000;
 

@@ -13,8 +13,8 @@ export interface Identity {
 const value = new TextEncoder().encode('a value');
 
 /**
- * A transactional producer without a library: the test sends each request and sees its response. Only
- * CONCURRENT_TRANSACTIONS is hidden: the request is retried.
+ * A low-level transactional producer. The test sends each request and sees its response, except that
+ * CONCURRENT_TRANSACTIONS is retried automatically.
  */
 export class RawProducer {
   private readonly client: Client;

@@ -1,4 +1,4 @@
-/** A member of a share group that sends plain ShareFetch and ShareAcknowledge requests, and counts its session's epochs. */
+/** A share group member that sends raw ShareFetch and ShareAcknowledge requests, and tracks its session epoch. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorName } from '#engine/protocol/errors.ts';
 import type { ShareAcknowledgeResponse } from '#engine/protocol/generated/share-acknowledge-response.js';
@@ -6,7 +6,7 @@ import type { PartitionData, ShareFetchResponse } from '#engine/protocol/generat
 
 export type Call = <Response>(key: number, version: number, message: object) => Promise<Response>;
 
-/** The first offset, the last, and one type for all records or one for each. */
+/** An offset range, with either one acknowledge type for all records or one per record. */
 export type Batch = readonly [first: number, last: number, ...types: number[]];
 /** By partition. */
 export type Batches = Readonly<Record<number, readonly Batch[]>>;

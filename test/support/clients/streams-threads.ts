@@ -1,4 +1,4 @@
-/** Threads of Kafka Streams as a coordinator sees them, and topologies for them. */
+/** Simulated Kafka Streams threads and topologies, for testing the coordinator. */
 import { eachTask, listsOf, noTasks, type Tasks } from '#engine/groups/streams/tasks.ts';
 import type {
   StreamsGroupHeartbeatRequest,

@@ -62,7 +62,7 @@ export function wasClosed(error: unknown): error is NoResponse {
   return error instanceof NoResponse && (error.reason === 'disconnected' || error.reason === 'closed');
 }
 
-/** One request to a node, over a connection of its own. */
+/** Sends one request over a new connection. */
 export async function callOnce<Response>(
   port: number,
   key: number,

@@ -87,7 +87,7 @@ function plainProperties(
   };
 }
 
-/** One node, to be started, killed and started again. */
+/** One node, which can be started, killed and restarted. */
 export class ClusterNode {
   readonly place: Place;
   readonly home = makeTempDir('millrace-member-');

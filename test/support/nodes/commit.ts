@@ -1,6 +1,6 @@
 import { currentCommit } from '../../../cli/millrace/bench/cluster/process-stats.ts';
 
-/** The fields with which a line in results/ names its commit. */
+/** Returns the fields that identify the commit in a results/ line. */
 export function describeCommit(cwd?: string): { readonly commit: string; readonly dirty: boolean } {
   const [commit, dirty] = (currentCommit(cwd) ?? '').split('-');
   return { commit, dirty: dirty !== undefined };

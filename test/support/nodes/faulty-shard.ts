@@ -11,7 +11,7 @@ export interface Fault {
   readonly kind: 'throw' | 'heap' | 'block' | 'throwInRequest' | 'load';
   /** The duration of a `block` fault. */
   readonly forMs?: number;
-  /** What the shard reports as its load from now on. */
+  /** The load that the shard reports from now on. */
   readonly load?: number;
 }
 

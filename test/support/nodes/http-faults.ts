@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 export type HttpFault =
   /** Responds without forwarding. Status 200 with no body simulates an acknowledged but lost write. */
   | { readonly status: number; readonly body?: string; readonly headers?: Record<string, string> }
-  /** The request is passed on when the promise resolves. */
+  /** Forwards the request when the promise resolves. */
   | { readonly until: Promise<unknown> }
   /** Cuts the connection before the server sees the `request`, or before its `response` is delivered. */
   | { readonly cut: 'request' | 'response' }

@@ -213,7 +213,7 @@ class Run {
   }
 }
 
-/** What a torn write may leave at the end of a segment: noise, zeros, half a batch, a batch with a wrong checksum. */
+/** Simulates a torn write at the end of a segment: noise, zeros, half a batch, or a batch with a bad checksum. */
 function tornTail(kind: number, segment: Uint8Array, random: SeededRandom): Uint8Array {
   // A new segment has no batch to copy a fragment from.
   if (kind % 4 === 0 || segment.length < 61) return Uint8Array.from({ length: 100 }, () => random.below(256));

@@ -1,4 +1,7 @@
-/** AWS on loopback: the instance metadata service, a container's endpoint, STS, the SSO portal and an empty bucket. */
+/**
+ * Mocks AWS on loopback: the instance metadata service, the container endpoint, STS, the SSO portal and an empty
+ * bucket.
+ */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';

@@ -1,7 +1,7 @@
 /**
- * Importing this file keeps a test, and the processes that it starts, away from the metadata services of a cloud and
- * from the developer's AWS account. test/unit/test/support/nodes/no-cloud-credentials.test.ts checks that every
- * test which may need it imports it.
+ * Importing this file stops a test and its child processes from reaching cloud metadata services or the developer's AWS
+ * account. test/unit/test/support/nodes/no-cloud-credentials.test.ts checks that every test that may need it imports
+ * it.
  */
 import { devNull } from 'node:os';
 

@@ -17,7 +17,7 @@ export class OpenIdPages {
     this.options = options;
   }
 
-  /** Returns false if the request is for something else. */
+  /** Returns false if the request is not for one of these endpoints. */
   respond(request: IncomingMessage, response: ServerResponse): boolean {
     const issuer = this.options.issuer();
     const { pathname, searchParams } = new URL(request.url ?? '/', issuer);
@@ -30,7 +30,7 @@ export class OpenIdPages {
       this.sendBack(searchParams, response);
       return true;
     }
-    // Clients that authenticate directly bring their credentials in a header.
+    // Clients that authenticate directly send their credentials in a header.
     if (pathname !== '/token' || request.headers.authorization !== undefined) return false;
     this.tokensFor(request).then(
       (tokens) => response.end(JSON.stringify(tokens)),

@@ -8,11 +8,11 @@ import { makeTempDir } from './temp-dir.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 
-/** What `npm pack` reads; the rest of the repository is not copied. */
+/** The paths that `npm pack` reads. The rest of the repository is not copied. */
 const packed =
   /^(?:bin|cli|client|config|console|embed|engine|faults|gateway|mirror|native-bindings|operations|tools|workers)\/|^(?:package\.json|README\.md|LICENSE)$/;
 
-/** A folder with all that `npm pack` reads, but without installed packages. */
+/** Copies the files that `npm pack` reads to a new folder, without installed packages. */
 export function copySources(): string {
   const copy = join(makeTempDir('millrace-pack-'), 'millrace');
   for (const file of listFiles().filter((name) => packed.test(name))) cpSync(join(root, file), join(copy, file));

@@ -1,4 +1,4 @@
-/** Long runs of the crash tests leave one JSON line each, as benchmarks do. */
+/** Each long crash test run appends one JSON result line, as benchmarks do. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeMachine } from '../../../cli/millrace/bench/cluster/process-stats.ts';

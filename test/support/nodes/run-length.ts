@@ -7,7 +7,7 @@ export function byLength<T>(short: T, long: T): T {
   return isLongRun ? long : short;
 }
 
-/** A test that only the long form has. Its file must have another test that always runs. */
+/** Declares a test that is only part of long runs. Its file must have another test that always runs. */
 export function longTest(title: string, body: (t: TestContext) => Promise<void>): void {
   if (isLongRun) test(title, body);
 }

@@ -1,4 +1,4 @@
-/** Small data directories that earlier commits wrote, and what a client reads from them. */
+/** Small data directories written by earlier commits, and their expected contents. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
@@ -13,7 +13,7 @@ export const storedGroups = ['group-a', 'group-b', 'another-group'];
 
 export interface StoredContents {
   readonly topics: Readonly<Record<string, { readonly start: number; readonly records: readonly KeyedRecord[] }>>;
-  /** By group: the offset in `codec-none`. */
+  /** Each group's committed offset in `codec-none`. */
   readonly groups: Readonly<Record<string, number>>;
 }
 

@@ -1,4 +1,4 @@
-/** A request to each API of a feature that can be off or absent, by the API's name. */
+/** A sample request for each API whose feature may be disabled or unsupported, keyed by API name. */
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 const empty = new Uint8Array(0);

@@ -33,7 +33,7 @@ export function memberOf(memberId: string, more: Partial<AssignedMember> = {}): 
 
 /** Yields a group's successive tasks. Each starts from the assignment that `assignor` computed for the previous one. */
 export function* changingGroup(random: SeededRandom, assignor: Assignor, isAlike: boolean): Generator<AssignmentTask> {
-  // A Java set of up to 15 ids is in the order of their hash codes.
+  // A Java set of up to 15 IDs iterates in hash code order.
   let partitions = Array.from({ length: 1 + random.below(14) }, () => 1 + random.below(12));
   let wanted = someOf(random, partitions.length);
   let members: AssignedMember[] = [];

@@ -62,7 +62,7 @@ function snappyClaiming(sizeBytes: number): Uint8Array {
   return Uint8Array.from([...varint(sizeBytes), 0, 65]);
 }
 
-/** A literal zero, then copies of 64. */
+/** Encodes a literal zero, followed by 64-byte copies. */
 function snappyZeros(sizeBytes: number): Uint8Array {
   const copies = Math.floor((sizeBytes - 1) / 64);
   const copy = [(63 << 2) | 2, 1, 0];
@@ -89,7 +89,7 @@ function lz4Head(blockDescriptor: number): Buffer {
   return head;
 }
 
-/** A single match over the whole block: each byte of its length is worth 255. */
+/** Encodes one match that spans the whole block. Each length byte adds 255. */
 function lz4Zeros(sizeBytes: number): Uint8Array {
   const ones = Math.floor((sizeBytes - 100) / 255);
   const block = Buffer.concat([

@@ -123,7 +123,7 @@ function frameCases(nowMs: number): HostileCase[] {
   ]);
 }
 
-/** Offsets, counts, producer ids. */
+/** Cases with unusual offsets, counts and producer IDs in the batch header. */
 function headerCases(nowMs: number): HostileCase[] {
   const records = plainRecords(3, 100, nowMs);
   const built = (options: Parameters<typeof builderWith>[1]) => builderWith(records, options).build(checksum);

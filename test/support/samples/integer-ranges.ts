@@ -1,4 +1,4 @@
-/** The least and the greatest value of each integer type of the protocol. */
+/** The minimum and maximum of each integer type in the protocol. */
 export const integerRanges: Readonly<Record<string, readonly [bigint, bigint]>> = {
   int8: [-0x80n, 0x7fn],
   int16: [-0x8000n, 0x7fffn],

@@ -1,4 +1,4 @@
-/** Records for tests of batches: as plain data, and as the Java helper takes them. */
+/** Sample records for batch tests, as plain data and in the Java helper's format. */
 
 import { BatchBuilder, type BatchOptions } from '../../../engine/protocol/records/batch-builder.ts';
 import { type JavaRecord, toBase64 } from '../apache/java-batches.ts';

@@ -1,6 +1,6 @@
 import type { SampleRecord } from './record-samples.ts';
 
-/** Bytes as serializers write them: 0, the schema's id, and the rest. */
+/** Encodes the serializers' wire format: magic byte 0, the schema ID, and the payload. */
 export function withSchema(id: number, rest: Uint8Array | string = 'x'): Buffer {
   const prefix = Buffer.alloc(5);
   prefix.writeInt32BE(id, 1);

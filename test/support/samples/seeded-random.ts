@@ -30,12 +30,12 @@ export class SeededRandom implements Random {
   }
 }
 
-/** One of `from`, each as likely as the others. */
+/** Picks an element uniformly at random. */
 export function pick<T>(random: Random, from: readonly T[]): T {
   return from[random.below(from.length)]!;
 }
 
-/** One of `kinds` by weight. */
+/** Picks a key of `kinds` at random, using the values as weights. */
 export function pickWeighted<T extends string>(random: SeededRandom, kinds: Readonly<Record<T, number>>): T {
   const names = Object.keys(kinds) as T[];
   let at = random.below(names.reduce((sum, name) => sum + kinds[name], 0));

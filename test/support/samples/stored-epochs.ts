@@ -7,7 +7,7 @@ import { encodeTransactionRecord } from '../../../engine/transactions/transactio
 import { newTransaction } from '../../../engine/transactions/transitions.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 
-/** The last epoch that clients get. */
+/** The highest producer epoch that is assigned to clients. */
 export const lastEpoch = 32_766;
 
 const name = '__transaction_state';

@@ -7,7 +7,7 @@ import { HeapBudget, ShardIngress } from '../../../engine/shard/shard-ingress.ts
 import { MemoryShortage } from '../../../engine/threads/memory-shortage.ts';
 import { Waiters } from '../../../engine/threads/waiters.ts';
 
-/** A socket for which the test plays the kernel. Each read goes to the buffer chosen right after the previous read. */
+/** A socket whose kernel side is driven by the test. Each read uses the buffer chosen right after the previous read. */
 export class FakeTransport implements Transport {
   readonly remoteAddress = '127.0.0.1';
   readonly remotePort = 1;

@@ -65,7 +65,7 @@ export const settings = {
   supportedFeatures,
 };
 
-/** An image with one unfenced broker, and decisions against it that are applied at once. */
+/** Runs controller decisions against an image with one unfenced broker, and applies them immediately. */
 export class DecisionFixture {
   readonly image = new MetadataImage();
   readonly records: MetadataRecord[] = [];

@@ -1,6 +1,6 @@
 import type { DirectoryEntry, Disk, DiskError, DiskFile, Done } from '../../../engine/base/disk.ts';
 
-/** A Disk's calls as promises that reject with its DiskError: for tests that run step by step. */
+/** Wraps a Disk's calls in promises that reject with its DiskError, for sequential tests. */
 export class DiskCalls {
   readonly disk: Disk;
 

@@ -162,7 +162,7 @@ export class FakeBrokers {
     return partition;
   }
 
-  /** Leader, ISR, ELR, last known leader, as text. */
+  /** Formats a partition's leader, ISR, ELR and last known leader. */
   line(topic: string, index = 0): string {
     const { leader, isr, elr, lastKnownElr, leaderRecoveryState } = this.partition(topic, index);
     const recovering = leaderRecoveryState === 0 ? '' : ' recovering';

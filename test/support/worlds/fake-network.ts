@@ -120,11 +120,11 @@ class FakeEnd implements Transport {
   }
 
   cork(): void {
-    // Every write goes out at once.
+    // Writes are never buffered.
   }
 
   uncork(): void {
-    // As above.
+    // Writes are never buffered.
   }
 
   write(bytes: Uint8Array, done?: (failed: boolean) => void): void {

@@ -24,7 +24,7 @@ export interface Exploration {
 }
 
 export interface ExploreOptions {
-  /** Steps of all threads together after which a schedule is cut off. */
+  /** The total number of steps, across all threads, after which a schedule is cut off. */
   readonly maxSteps: number;
   /** How often per execution a parked thread may be woken by something other than its doorbell. */
   readonly outsideEvents?: number;
@@ -48,7 +48,7 @@ interface Node {
   readonly choices: readonly Choice[];
   /** The operation of each choice. They refer to this execution's memory, so every execution rebuilds them. */
   operations: readonly (Step | undefined)[];
-  /** Choices (as indexes) that need not be taken here: explored, or covered by a sibling of an ancestor. */
+  /** The sleep set: indexes of choices that are already explored, or covered by an ancestor's sibling. */
   readonly asleep: Set<number>;
   taken: number;
 }

@@ -6,7 +6,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-/** Keeps what is logged, for assertions. */
+/** Records log lines for assertions. */
 export class MemoryLogger implements Logger {
   readonly lines: LogLine[] = [];
 

@@ -13,7 +13,7 @@ export class MemoryMetadataTopic implements MetadataTopic {
   private readonly imageOffset: () => number;
   private readonly readers: (() => void)[] = [];
 
-  /** `imageOffset`: the offset of the newest metadata that the controller has. */
+  /** @param imageOffset returns the controller's latest metadata offset. */
   constructor(imageOffset: () => number) {
     this.imageOffset = imageOffset;
   }

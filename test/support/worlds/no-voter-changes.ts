@@ -1,6 +1,6 @@
 import type { VoterChangeServices } from '#engine/quorum/network/voter-changes.ts';
 
-/** A stub for controllers whose voters clients never change. It redirects such requests to the leader. */
+/** A stub for tests that never change voters. It redirects such requests to the leader. */
 export function noVoterChanges(clusterId: string): VoterChangeServices {
   const receive = (): never => {
     throw new Error('the voters of this replica are fixed');

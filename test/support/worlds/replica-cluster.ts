@@ -227,7 +227,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** SIGKILL; the controller finds out later. */
+  /** Simulates SIGKILL. The controller only notices later. */
   kill(id: number): void {
     const node = this.nodes.get(id);
     assert.notEqual(node, undefined);
@@ -304,7 +304,7 @@ export class ReplicaCluster {
     assert.deepEqual(this.failures, []);
   }
 
-  /** Lets time pass, in small steps. */
+  /** Advances time in small steps. */
   async run(ms: number, stepMs = 1): Promise<void> {
     for (let left = ms; left > 0; left -= stepMs) {
       this.clock.advance(stepMs);

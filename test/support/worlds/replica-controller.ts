@@ -24,7 +24,7 @@ export interface ModelBroker {
 export class ReplicaController {
   readonly topics: ModelTopic[] = [];
   readonly brokers = new Map<number, ModelBroker>();
-  /** Goes up with every change. */
+  /** Incremented on every change. */
   offset = 1;
   private nextBrokerEpoch = 100;
   /** Replicas in directories that have failed, as `broker/partition`. */

@@ -229,7 +229,7 @@ export class FakeClient implements Transport {
   }
 
   uncork(): void {
-    // As above.
+    // Every write is accepted immediately.
   }
 
   write(bytes: Uint8Array, done?: (failed: boolean) => void): void {

@@ -294,7 +294,7 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  /** What a power failure now could lose, writes in flight included. */
+  /** Returns the changes that a power failure could lose now, including in-flight writes. */
   pendingChanges(): PendingChange[] {
     return [...this.#store.pendingChanges(), ...this.#flying()];
   }

@@ -26,7 +26,7 @@ export type StoreStep =
   | { readonly kind: 'removeDirectory'; readonly path: string }
   | { readonly kind: 'syncDirectory'; readonly path: string };
 
-/** A change that a power failure now may lose. */
+/** An unsynced change, which a power failure may lose. */
 export type PendingChange =
   | { readonly kind: 'data'; readonly file: FileNode; readonly path: string; readonly change: DataChange }
   | { readonly kind: 'name'; readonly path: string; readonly change: NameChange };
@@ -39,7 +39,7 @@ export interface Crash {
   readonly random?: Random;
 }
 
-/** What a disk holds, by path. */
+/** A disk's contents, by path. */
 export interface StoreImage {
   readonly files: Readonly<Record<string, Uint8Array>>;
   readonly directories: readonly string[];
@@ -121,7 +121,7 @@ export class SimulatedStore {
     return node;
   }
 
-  /** What a power failure now could lose, oldest first within names and within each file. */
+  /** Returns the unsynced changes. Name changes, and each file's data changes, are listed oldest first. */
   pendingChanges(): PendingChange[] {
     const pending: PendingChange[] = this.#nameChanges.map((change) => ({
       kind: 'name',
@@ -247,7 +247,7 @@ function movedWith(change: NameChange, { from, to }: { readonly from: string; re
   return { ...change, path: moved(change.path) };
 }
 
-/** Truncates a write at a sector of 512 bytes or a page of 4 KiB; half of the time it is whole. */
+/** Tears a write at a 512-byte sector or 4 KiB page boundary. Half of the time, the write stays complete. */
 function torn(bytes: number, random: Random): number {
   if (random.below(2) === 0) return bytes;
   const unit = random.below(2) === 0 ? 512 : 4096;

@@ -80,7 +80,7 @@ const cases: Record<string, (store: ObjectStore) => Promise<void>> = {
   },
 };
 
-/** `open` gives an empty store, or null if it has skipped the test. */
+/** `open` returns an empty store, or null if it has skipped the test. */
 export function testStoreContract(name: string, open: (t: TestContext) => Promise<ObjectStore | null>): void {
   for (const [title, run] of Object.entries(cases)) {
     test(`${name}: ${title}`, async (t) => {

@@ -74,7 +74,7 @@ export class TierWorld {
   controllerOffset = 0;
   imageOffset = 0;
 
-  /** The moments before and after each write to the bucket or the topic are steps. The thread dies at one of them. */
+  /** Counts the points before and after each write to the bucket or the topic. The thread dies at `diesAtStep`. */
   stepCount = 0;
   diesAtStep = -1;
   private life = { isOver: true };
@@ -132,7 +132,7 @@ export class TierWorld {
     }
   }
 
-  /** All segments are finished, and the bucket has their objects and no others. */
+  /** Asserts that all segments are finished, and that the bucket contains exactly their objects. */
   assertTidy(): void {
     const { segments } = this;
     assert.ok(segments.every(({ state }) => state === segmentState.copyFinished));

@@ -7,7 +7,7 @@ import '../../support/nodes/no-cloud-credentials.ts';
 const plan = (...args: string[]) => planOf(readOptions(args, 'host')!);
 const namesOf = (...args: string[]) => plan(...args).map(({ name }) => name);
 
-test('the short suite has every workload but long ones', () => {
+test('the short suite includes all workloads except the long ones', () => {
   const steps = plan();
   const names = steps.map(({ name }) => name);
   for (const name of workloadNames) assert.equal(names.includes(name), !longWorkloads.includes(name), name);

@@ -45,7 +45,7 @@ test('rows run in a fixed order, and invalid options are rejected with the cause
   }
 });
 
-test('--shards of the suite configures only Millrace, and is part of the names of results', () => {
+test("the suite's --shards applies only to Millrace, and appears in result names", () => {
   const options = readOptions(['--workload', 'fetch', '--point', 'batch=1m', '--shards', '4'], 'host')!;
   assert.deepEqual([propertiesOf('ours', options), propertiesOf('peer', options)], [fourShards, {}]);
   assert.deepEqual(

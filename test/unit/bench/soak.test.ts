@@ -31,7 +31,7 @@ test('a short run gives no verdict on growth', () => {
   assert.equal(verdictOf(scenarioOf('groups', (at) => at, 20)), 'the run was too short to judge growth');
 });
 
-test('a chore may fail now and then, but not often or always', () => {
+test('a periodic task may fail occasionally, but not often or always', () => {
   const tally = (done: number, failed: number) => ({ done, failed, lastSetback: 'refused' });
   const tallies = { seldom: tally(100, 5), often: tally(100, 30), always: tally(0, 1) };
   assert.deepEqual(complaintsOf({ ...scenarioOf('groups', () => 1), tallies }), [

@@ -35,7 +35,7 @@ describe('Connection', () => {
       assert.match(groups[0]!.groupId, new RegExp(`"${ids[index]}"`));
   });
 
-  it('keeps responses of any size apart when it reuses its memory', async () => {
+  it('does not mix up responses of any size when it reuses its buffer', async () => {
     const script: Script = ({ message }) => ({
       errorCode: 0,
       authBytes: (message as { authBytes: Uint8Array }).authBytes,

@@ -6,7 +6,7 @@ import { zeroUuid } from '../../../engine/base/brands.ts';
 
 const nowMs = 1_000_000;
 
-/** Three voters, of which the first leads, as their leader describes them. */
+/** Describes a quorum of three voters, as reported by the first, which is the leader. */
 function membersOf(third: object, observers: readonly object[] = []): Promise<QuorumMember[]> {
   const replica = { logEndOffset: 7n, lastFetchTimestamp: BigInt(nowMs), replicaDirectoryId: 'first' };
   const partition = {

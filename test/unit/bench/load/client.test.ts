@@ -1,4 +1,4 @@
-/** The load client against a server that responds when the test wants it to. */
+/** Runs the load client against a server whose response timing the test controls. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -38,7 +38,7 @@ test('the latency of a stalled request is measured from its scheduled time, not 
   // One request is in flight, and all are due before the first response. Measured from their send times, the later
   // requests would look fast.
   assert.equal(round.requests, 41);
-  // Timers of Node may be a millisecond early.
+  // Node's timers may fire a millisecond early.
   assert.ok(round.latencyUs.max >= (stallMs - 1) * 1000, `${round.latencyUs.max} us at most`);
   assert.ok(round.latencyUs.p50 >= (stallMs / 2 - 20) * 1000, `${round.latencyUs.p50} us for half of them`);
 });

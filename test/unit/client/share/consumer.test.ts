@@ -25,7 +25,7 @@ class Stage {
   readonly heartbeats: object[] = [];
   acknowledgeErrorCode = 0;
 
-  /** `epoch: first-last=types …` of each fetch that opens a session, and of each request that acknowledges. */
+  /** Formats each session-opening fetch and each acknowledging request as `epoch: first-last=types …`. */
   words(node: number): string[] {
     return this.nodes[node]!.requests.flatMap(({ key, message }) => {
       if (key !== apiKey.ShareFetch && key !== apiKey.ShareAcknowledge) return [];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SchemaIds } from '#engine/base/schema-ids.ts';
 
-test('readers see what the writer counts, and only that', () => {
+test('readers see exactly the pairs that the writer has counted', () => {
   const memory = SchemaIds.allocate();
   const writer = new SchemaIds(memory);
   const reader = new SchemaIds(memory);
@@ -61,7 +61,7 @@ test('a full table rejects new pairs and keeps the existing ones', () => {
   assert.equal(ids.add('a-value', 0), true);
 });
 
-test('a request for ids wakes the thread that reads them', async () => {
+test('a request for schema IDs wakes the thread that loads them', async () => {
   const memory = SchemaIds.allocate();
   const wanted = new SchemaIds(memory).whenWanted();
   new SchemaIds(memory).want();

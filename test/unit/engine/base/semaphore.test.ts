@@ -15,7 +15,7 @@ test('permits are granted in order, and a permit that is released twice frees on
   assert.deepEqual(granted, ['second']);
 });
 
-test('a task that fails releases its permit', async () => {
+test('a failed task releases its permit', async () => {
   const semaphore = new Semaphore(() => 1);
   await assert.rejects(
     semaphore.run(() => Promise.reject(new Error('failed'))),

@@ -232,7 +232,7 @@ test('loading a codec blocks later requests on the connection', async () => {
   assert.deepEqual(order, []);
   await Promise.all([first!.finished, second!.finished]);
   assert.deepEqual(order, ['metadata', 'produce']);
-  // Size, correlation id, no brokers, controller id, no topics.
+  // The size, correlation ID, empty broker list, controller ID and empty topic list.
   assert.equal(first!.reply!.length, 4 + 4 + 4 + 4 + 4);
   // The codec is now loaded, and trailing bytes after the body are ignored.
   const [third] = connection.send(frame(3, 1, Buffer.from([0, 0, 0, 0, 9, 9, 9])));

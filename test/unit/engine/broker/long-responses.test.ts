@@ -11,7 +11,7 @@ function request(): Request {
   return new Request(new FakeExchange(new Uint8Array(0)), peer, apiRow(3)!, 12, 1, null, 0);
 }
 
-test('a response that fails in any step fails alone, and the waiting ones proceed', () => {
+test('a response that fails at any step does not affect the queued responses', () => {
   const clock = new SteppedClock();
   const responses = new LongResponses((next) => clock.schedule(0, next));
   const told: unknown[] = [];

@@ -10,7 +10,7 @@ import { fromAwsProvider } from '../../../../engine/buckets/s3/aws-provider.ts';
 import { MockAws } from '../../../support/nodes/mock-aws.ts';
 import { until } from '../../../support/nodes/until.ts';
 
-/** The provider reads the variables of the process. */
+/** The provider reads the process's environment variables. */
 async function world(t: TestContext) {
   const aws = await MockAws.start(t);
   const before = { ...process.env };

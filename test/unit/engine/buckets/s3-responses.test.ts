@@ -1,4 +1,4 @@
-/** Responses of S3 and of other servers that MinIO does not give, from a mock on the loopback interface. */
+/** Uses a loopback mock to test responses that S3 and other servers send but MinIO does not. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -103,7 +103,7 @@ test('writes ask for SSE-KMS with the configured key', async (t) => {
   assert.equal(await store.put('a', content), 10);
 });
 
-test("the region is that of the profile in AWS's config file, unless a variable names one", async (t) => {
+test('the region comes from the AWS profile, unless an environment variable sets it', async (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, '.aws'));
   const text =

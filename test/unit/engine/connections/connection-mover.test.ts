@@ -269,7 +269,7 @@ test('a share session moves with its acquired records, and still ends with its c
   assert.equal(await other.take(), '2-3x2');
 });
 
-test('the times of a peer are converted to the other clock', () => {
+test("a peer's timestamps are converted to the other shard's clock", () => {
   const at = (ms: number): MovedPeer => ({
     identity: { ...ownIdentity, host: '10.0.0.7' },
     clientSoftwareName: 'kcat',

@@ -55,7 +55,7 @@ const errors: readonly (readonly [type: number, name: string, change: Change, co
     [topic, 'a', ['foo', set, '1'], 40, 'Unknown topic config name: foo'],
     [topic, 'nope', ['retention.ms', set, '1'], 3, "The topic 'nope' does not exist."],
     [topic, '..', ['retention.ms', set, '1'], 17, "Topic name is invalid: '..' is not allowed"],
-    // Of several errors the client gets one, in this order: operation, name, value, missing resource.
+    // If several errors apply, the precedence is: operation, name, value, missing resource.
     [topic, 'nope', ['foo', set, '1'], 40, 'Unknown topic config name: foo'],
     [
       topic,
@@ -187,7 +187,7 @@ describe('IncrementalAlterConfigs', () => {
     assert.deepEqual(written(decision), [['num.replica.fetchers', '8']]);
   });
 
-  it('writes the configs of brokers even if nothing changes, because the files that they name may be new', () => {
+  it('writes broker configs even if unchanged, because the files that they refer to may have changed', () => {
     const fixture = fixtureWithTopic();
     const change = incremental(broker, '1', [['listener.name.x.ssl.keystore.location', set, '/k']]);
     for (let i = 0; i < 2; i++) {

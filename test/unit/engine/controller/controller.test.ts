@@ -143,7 +143,7 @@ const codes = ({ response }: { response?: { topics?: readonly { errorCode: numbe
   response?.topics?.map(({ errorCode }) => errorCode);
 
 describe('controller', () => {
-  it('writes the bootstrap records into an empty log, as Apache Kafka does, and only there', () => {
+  it('writes the same bootstrap records as Apache Kafka, and only to an empty log', () => {
     const fixture = new Fixture();
     fixture.log.lead();
     assert.deepEqual(

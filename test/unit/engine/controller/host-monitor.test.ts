@@ -8,7 +8,7 @@ import { silentHostsFeature } from '../../../../engine/protocol/silent-hosts.ts'
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-/** Its probes are acknowledged each second, until `cutMs`. */
+/** A fake connection whose probes are acknowledged every second until `cutMs`. */
 class Line implements ProbeConnection {
   readonly events: ProbeConnectionEvents;
   isClosed = false;
@@ -69,7 +69,7 @@ function watching(securityProtocol = 0) {
   return { clock, lines, line, told, watch, update, cutAfter };
 }
 
-test('a reachable host costs one connection, and no probes but the kernel’s', () => {
+test("a reachable host needs one connection, and only the kernel's probes", () => {
   const { clock, lines, line, told } = watching();
   clock.advance(60_000);
   assert.deepEqual([lines.length, line.probes, told], [1, 0, []]);

@@ -38,7 +38,7 @@ test('a report with the wrong epoch is ignored', () => {
   assert.deepEqual(report(field, 1n), [errorCode.STALE_BROKER_EPOCH, false]);
 });
 
-test('a report that is broken or too long is refused', () => {
+test('a malformed or oversized report is rejected', () => {
   const { field, report } = missing();
   const truncated = { unknownTaggedFields: [{ tag: 0x4d48, data: new Uint8Array(11) }] };
   for (const bad of [truncated, { silentHosts: new Array(maxMonitoredHosts + 1).fill(field.silentHosts[0]) }]) {

@@ -58,7 +58,7 @@ const now = {
   smallBytes: 10,
 };
 
-test('a compacted partition is copied again when it has doubled, or has changed and is old', () => {
+test('a compacted partition is recopied when it has doubled in size, or has changed and its copy is old', () => {
   const needs = (sizes: number[], change: object) => needsNewBase(partitionOf(sizes), { ...now, ...change });
   assert.deepEqual(
     [needs([100, 100], {}), needs([100, 111], {}), needs([100, 111], { isCompacted: false })],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { percentile, show, spread } from '../../../../../cli/millrace/bench/results/figures.ts';
 
-test('median and quartiles', () => {
+test('the median and quartiles are computed from the samples', () => {
   assert.deepEqual(spread([5, 1, 3]), { median: 3, low: 2, high: 4, rounds: 3 });
   assert.deepEqual(spread([7]), { median: 7, low: 7, high: 7, rounds: 1 });
 });

@@ -1,4 +1,4 @@
-/** The pure parts of the generator, each against a plain model. */
+/** Checks the load generator's pure components against simple models. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -23,7 +23,7 @@ import '../../../../support/nodes/no-cloud-credentials.ts';
 
 const integers = (min: number, max: number) => fc.integer({ min, max });
 
-test('percentiles are at most 0.8% or a microsecond above the exact ones, also after merging', () => {
+test('percentiles exceed the exact values by at most 0.8% or a microsecond, even after merging', () => {
   const latencies = fc.array(fc.oneof(integers(0, 1000), integers(0, 1e9)), { minLength: 1, maxLength: 300 });
   fc.assert(
     fc.property(latencies, integers(1, 1000), (all, permille) => {

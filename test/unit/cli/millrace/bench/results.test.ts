@@ -55,7 +55,7 @@ test('merging warns about rounds that did not overlap, and refuses runs that do 
   assert.throws(() => merged([first, first]), /the same run/);
 });
 
-test('a comparison judges the later run, and says if the workloads differ', () => {
+test('a comparison gives a verdict on the later run, and reports differing workloads', () => {
   const before = file('before', measurement(1000, 100));
   const verdicts = (after: Measurement) =>
     tablesOf(compared(before, file('after', after)))[0]

@@ -14,7 +14,7 @@ function series(minWarmUpSeconds: number, run: (round: number) => number, minWar
   });
 }
 
-test('a side warms up for its minimum, and then for a limited time until three rounds agree', async () => {
+test('warm-up lasts its minimum time, and then continues up to a limit until three rounds agree', async () => {
   const sides = [
     series(0, () => 5),
     series(60, () => 5),

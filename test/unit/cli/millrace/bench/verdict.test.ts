@@ -46,7 +46,7 @@ test('the t-distribution has its tabulated quantiles', () => {
   }
 });
 
-test('equal sides differ in under 2% of the trials, and are within noise if the noise is small', () => {
+test('identical systems are judged different in under 2% of trials, and within noise if the noise is small', () => {
   for (const noise of [0.02, 0.1, 0.5]) {
     for (const rounds of [5, 7]) {
       const { better, worse, same } = verdictsOn(1, noise, rounds);

@@ -35,14 +35,14 @@ test('a variable name maps to a key by replacing separators', () => {
   });
 });
 
-test('variables win over the mounted file, and the plain form over its alias', () => {
+test('variables override the mounted file, and the plain form overrides its alias', () => {
   const mounted = 'process.roles=broker\nnode.id=1\nnum.partitions=2\nlog.dirs=/mounted\n';
   const environment = { KAFKA_NUM_PARTITIONS: '3', KAFKA_CFG_NUM_PARTITIONS: '4', KAFKA_CFG_NODE_ID: '5' };
   const properties = read(environment, mounted);
   assert.deepEqual(pick(properties, 'num.partitions', 'node.id', 'log.dirs'), ['3', '5', '/mounted']);
 });
 
-test('a broker listens on all interfaces where it advertises one', () => {
+test('a broker listens on all interfaces even if it advertises only one', () => {
   const advertised = 'A://kafka.example:9092,B://[::1]:9093,';
   const properties = read({ ...roles, KAFKA_ADVERTISED_LISTENERS: advertised });
   assert.deepEqual(pick(properties, 'listeners', 'advertised.listeners'), [

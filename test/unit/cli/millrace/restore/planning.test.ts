@@ -50,7 +50,7 @@ const topic = (name: string, id = name, more: Partial<TopicEntry> = {}): TopicEn
   };
 };
 
-/** Backups at the times 10, 20 …; a topic whose id is a number has had records since that time. */
+/** Backups are taken at times 10, 20 and so on. A numeric topic ID is the time of the topic's first records. */
 async function chosen(
   lists: readonly (readonly TopicEntry[])[],
   names: string[] | null,

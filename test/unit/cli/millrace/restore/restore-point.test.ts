@@ -94,7 +94,7 @@ test('with one epoch, a record that is stamped before the previous marker does n
     const debit = [batch('data', 9), batch('commit', debitMs)];
     assert.deepEqual(outcome(debit, [batch('data', 110), batch('commit', creditMs)]), ['1 abort', '1 abort', true]);
   }
-  // These markers may also be late ones of the first transaction.
+  // These could also be late markers of the first transaction.
   const late = [batch('data', 9), batch('commit', 700)];
   assert.deepEqual(outcome(late), ['1 abort', false]);
   assert.deepEqual(outcome(late, [batch('data', 110), batch('commit', 900)]), ['1 abort', '1 abort', false]);

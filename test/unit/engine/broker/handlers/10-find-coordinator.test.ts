@@ -13,7 +13,7 @@ async function find(broker: FakeBroker, version: number, message: object): Promi
 
 const nobody = { nodeId: -1, host: '', port: -1 };
 
-test('the offsets topic is created as configured when a coordinator is first looked up, and the response waits for that', async () => {
+test('the first coordinator lookup creates the offsets topic as configured, and waits for it', async () => {
   const properties = {
     'offsets.topic.num.partitions': '7',
     'offsets.topic.replication.factor': '2',

@@ -158,7 +158,7 @@ test('groups and client metrics subscriptions are described with or without conf
   );
 });
 
-test('empty names and unknown types are refused one by one', async () => {
+test('empty names and unknown types are rejected per resource', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   const results = await describe(broker, 4, [
@@ -219,7 +219,7 @@ test('a message that quotes a very long name is shortened; a name that cannot be
   const request = { resources: [resource(topic, longest)], includeSynonyms: false, includeDocumentation: false };
   encodeDescribeConfigsRequest(writer, request, 4);
   const body = writer.toBytes().slice();
-  // Not UTF-8: decoded as U+FFFD, which takes three bytes.
+  // Invalid UTF-8 is decoded as U+FFFD, which takes three bytes.
   body[100] = 0xff;
   const exchange = await broker.sendRaw(apiKey.DescribeConfigs, 4, body);
   await exchange.finished;

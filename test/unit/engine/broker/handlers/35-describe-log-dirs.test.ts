@@ -42,7 +42,7 @@ test('every version lists the logs of each directory, with volume sizes from ver
   }
 });
 
-test('with one directory, partitions without files are listed in it, empty', async () => {
+test('with one directory, partitions without files are listed in it as empty', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   broker.addTopic('elsewhere', { state: { leader: 2, replicas: [2], isr: [2] } });

@@ -26,7 +26,7 @@ const resource = (resourceType: number, resourceName: string, ...names: string[]
   configs: names.map((name) => ({ name, configOperation: 0, value: '1' })),
 });
 
-/** A broker with id 1 whose controller rejects each resource, the last one first, with POLICY_VIOLATION. */
+/** Creates broker 1, whose controller rejects every resource with POLICY_VIOLATION, in reverse order. */
 function brokerOf(seen: string[][], properties: Readonly<Record<string, string>> = {}): FakeBroker {
   const broker = new FakeBroker({ properties });
   broker.onForward = (body) => {
@@ -67,7 +67,7 @@ test('a request that the controller decides is forwarded unchanged', async () =>
   );
 });
 
-test('configs of another broker are refused here, the rest goes to the controller, and results keep the order of the request', async () => {
+test("another broker's configs are rejected locally, the rest are forwarded, and results keep the request order", async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const twice = resource(brokerType, '7', 'a');
@@ -179,7 +179,7 @@ test('a message that quotes a very long name is shortened; a name that cannot be
   const request = { resources: [resource(brokerType, longest, 'a')], validateOnly: false };
   encodeIncrementalAlterConfigsRequest(writer, request, 1);
   const body = writer.toBytes().slice();
-  // Not UTF-8: decoded as U+FFFD, which takes three bytes.
+  // Invalid UTF-8 is decoded as U+FFFD, which takes three bytes.
   body[100] = 0xff;
   const exchange = await broker.sendRaw(apiKey.IncrementalAlterConfigs, 1, body);
   await exchange.finished;
@@ -200,7 +200,7 @@ test('cost is linear in the number of resources, whether they are rejected local
   });
 });
 
-test('a dead-letter topic of a group is refused if brokers would not write to a topic of that name', async () => {
+test("a group's dead-letter topic is rejected if brokers may not write to a topic of that name", async () => {
   const seen: string[][] = [];
   const groups = ['failed', 'dlq.failed', ''].map((value) => ({
     resourceType: 32,

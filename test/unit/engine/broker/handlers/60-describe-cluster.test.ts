@@ -49,7 +49,7 @@ test('authorized operations are returned on request', async () => {
   assert.equal(clusterAuthorizedOperations, 8096);
 });
 
-test('controllers, and endpoint types that do not exist, are refused', async () => {
+test('the controller endpoint type and unknown endpoint types are rejected', async () => {
   const broker = cluster();
   const wanted = await describe(broker, 1, { endpointType: 2 });
   assert.equal(wanted.errorCode, errorCode.MISMATCHED_ENDPOINT_TYPE);

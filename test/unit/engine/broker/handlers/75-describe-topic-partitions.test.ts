@@ -104,7 +104,7 @@ test('names are sorted and deduplicated, and unknown topics get an error', async
   assert.deepEqual((await describe(broker, ['b', 'c'], 2)).next, ['c', 0]);
 });
 
-test('cursors that do not fit the names, and empty names, fail every topic', async () => {
+test('a cursor outside the requested names, or an empty name, fails every topic', async () => {
   const broker = withTopics();
   const refused = async (names: string[], cursor: At) => (await describe(broker, names, 3, cursor)).topics;
   for (const cursor of [

@@ -38,7 +38,7 @@ test('without Read on the group, or with share groups off, both requests are ref
   }
 });
 
-test('Read on the topic is checked for each request, also for partitions that the session already has', async () => {
+test('Read on the topic is checked on every request, even for partitions already in the session', async () => {
   const allowed = ['Read Group', 'Read Topic'];
   const { member, steps } = setUp(allowed);
   assert.equal(await member.take(), '');

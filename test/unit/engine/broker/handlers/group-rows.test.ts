@@ -65,7 +65,7 @@ const cases: Readonly<Record<string, GroupCase>> = {
   ConsumerGroupDescribe: { key: apiKey.ConsumerGroupDescribe, message: () => ({ groupIds: ['g'] }) },
 };
 
-/** Every error code of a response that is not 0. */
+/** Returns all nonzero error codes in a response. */
 function codesIn(response: unknown): number[] {
   if (Array.isArray(response)) return response.flatMap(codesIn);
   if (typeof response !== 'object' || response === null) return [];

@@ -5,9 +5,7 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeShareGroupOffsetsResponse } from '#engine/protocol/generated/describe-share-group-offsets-response.js';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
-/**
- * Its coordinator responds to every request with the same topic, which has more partitions than a response may have.
- */
+/** The stub coordinator always returns the same topic, which has more partitions than fit in a response. */
 function setUp() {
   const asked: string[] = [];
   const reply = [{ topicName: 'jobs', partitions: { length: 1_000_001 } }];

@@ -24,7 +24,7 @@ const replies = {
   streamsDescription: {},
 };
 
-/** Everything is allowed but `denied`, such as `Read Group g`. */
+/** Allows everything except the `denied` permissions, such as `Read Group g`. */
 function brokerOf(...denied: string[]) {
   const allows = (...asked: string[]): boolean => !denied.includes(asked.slice(0, 3).join(' '));
   const broker = new FakeBroker({

@@ -85,7 +85,7 @@ class Fixture {
     return this.sent.splice(0)[0]!;
   }
 
-  /** Responds to ApiVersions. */
+  /** Completes version negotiation by responding to ApiVersions. */
   negotiated(to: number, maxVersion = 2): this {
     this.next(to, apiVersions).respond(versions([{ apiKey: heartbeat, minVersion: 0, maxVersion }]));
     return this;

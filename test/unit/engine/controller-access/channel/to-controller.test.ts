@@ -254,7 +254,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal(slow.hasResponse, false);
   });
 
-  it('registers over the network; another incarnation of a broker that is alive is refused', async () => {
+  it('registers over the network, and a second incarnation of a live broker is rejected', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const [toController, other] = [cluster.broker(9), cluster.broker(9)];
     cluster.elect(2);

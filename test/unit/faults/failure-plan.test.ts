@@ -41,7 +41,7 @@ function codesIn(value: unknown): unknown[] {
   return Object.entries(value).flatMap(([name, each]) => (/errorCode$/i.test(name) ? [each] : codesIn(each)));
 }
 
-test('every version of every API that can fail carries the error, whatever the rule selects by', async () => {
+test('the injected error appears in every version of every supported API, for any rule selector', async () => {
   let checked = 0;
   for (const row of apiTable.filter(({ name }) => canFail(name as ApiName))) {
     const api = row.name as ApiName;

@@ -1,7 +1,7 @@
 import { WrittenNumber } from '../../../gateway/http/json-text.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 
-/** Random Avro schemas, of which a few have a mistake, and small changes to them. */
+/** Generates random Avro schemas, a few of them invalid, and small changes to them. */
 export class AvroSchemas {
   readonly #random: SeededRandom;
   #names: string[] = [];
@@ -58,7 +58,7 @@ export class AvroSchemas {
     }
   }
 
-  /** A type by its name, its whole definition again, or a name that may be defined later. */
+  /** Returns a reference to a named type, a repeat of its definition, or a forward reference. */
   #known(): unknown {
     const next = `N${this.#names.length + 1}`;
     if (this.#names.length === 0 || this.#random.oneIn(16)) return this.#one(['long', next]);

@@ -104,7 +104,7 @@ function tried<Result>(work: () => Result): Result | undefined {
   }
 }
 
-test('serializers write plain bytes without their length, and Avro types may be those of other schemas', () => {
+test('plain Avro bytes have no length prefix, and Avro types may come from other schemas', () => {
   assert.equal(misfitsOf('AVRO', '"bytes"')('anything'), null);
   const user = { type: 'record', name: 'a.User', fields: [{ name: 'name', type: 'string' }] };
   const find = misfitsOf('AVRO', { type: 'array', items: 'a.User' }, { 'a.User': user });
@@ -188,7 +188,7 @@ test('JSON schemas may reference other schemas by URL, and themselves', () => {
   assert.throws(() => misfitsOf('JSON', { $ref: 'nowhere.json' }), /there is no schema nowhere.json/);
 });
 
-test('each keyword of JSON Schema has its own reason', () => {
+test('each JSON Schema keyword has its own error message', () => {
   const cases: [object, string, string | null][] = [
     [{ enum: [1, { a: [1], b: 2 }] }, '{"b": 2.0, "a": [1]}', null],
     [{ const: 'a' }, '"b"', 'it must be the value in const'],

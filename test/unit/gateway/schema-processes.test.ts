@@ -35,7 +35,7 @@ test('a task is rejected on timeout, or when the queue is full', async () => {
   await Promise.all(all.slice(0, 2).map((each) => assert.rejects(each, late)));
 });
 
-test('a task that needs too much memory is refused, and the next one is carried out', async () => {
+test('a task that needs too much memory is rejected, and the next task still runs', async () => {
   using processes = new SchemaProcesses({ processes: 1, heapMb: 32 });
   const wide = `{"enum":[${'{},'.repeat(1_000_000)}1]}`;
   await assert.rejects(processes.run(reading('JSON', wide)), refusedWith(42201, /more than 32 MB/));
@@ -47,7 +47,7 @@ test('a task that needs too much memory is refused, and the next one is carried 
   assert.deepEqual(await processes.run(reading('JSON', '{}')), ['{}']);
 });
 
-test('a process ends when it was idle for a while, and the next task gets another one', async () => {
+test('an idle process exits, and the next task starts a new one', async () => {
   using processes = new SchemaProcesses({ processes: 1, idleMs: 1 });
   for (let round = 0; round < 3; round++) {
     assert.deepEqual(await processes.run(reading('JSON', '{}')), ['{}']);
@@ -81,7 +81,7 @@ test('a process that has ended before its task is sent gives the same error', as
   await assert.rejects(processes.run(slowToSend), /^Error: a process for large schemas could not start/);
 });
 
-test('a lack of descriptors is named as the cause, and a later task is carried out', () => {
+test('file descriptor exhaustion is reported as the cause, and a later task still runs', () => {
   const script = join(import.meta.dirname, 'schema-task-without-descriptors.ts');
   const command = ['-c', 'ulimit -n 200 && exec "$0" "$1"', process.execPath, script];
   assert.equal(execFileSync('bash', command, { encoding: 'utf8' }), 'EMFILE {}\n');

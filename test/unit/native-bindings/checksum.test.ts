@@ -50,7 +50,7 @@ for (const [name, checksum] of [
       }
     });
 
-    test('continues an earlier sum, in shared memory, at odd positions', () => {
+    test('continues an earlier checksum, in shared memory and at odd positions', () => {
       const shared = new Uint8Array(new SharedArrayBuffer(5000));
       for (let at = 0; at < shared.length; at++) shared[at] = (at * 31) ^ (at >> 7);
       const whole = checksum.crc32c(shared);

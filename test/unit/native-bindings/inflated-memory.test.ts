@@ -48,7 +48,7 @@ const snappyLies: readonly (readonly [string, Uint8Array])[] = [
 ];
 
 for (const [kind, ours] of kinds) {
-  describe(`inflating, ${kind}`, () => {
+  describe(`decompression, ${kind}`, () => {
     for (const [codec, lies] of [
       [compressionCodec.lz4, lz4Lies],
       [compressionCodec.snappy, snappyLies],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
 
-/** Sums of the reference implementation, seed 0. */
+/** Hashes from the reference implementation, with seed 0. */
 const known: readonly (readonly [string, number])[] = [
   ['', 0x02cc_5d05],
   ['a', 0x550d_7456],
@@ -11,7 +11,7 @@ const known: readonly (readonly [string, number])[] = [
 ];
 
 for (const [text, sum] of known) {
-  test(`"${text}", at any position`, () => {
+  test(`"${text}" has the reference hash at any position`, () => {
     const bytes = new TextEncoder().encode(`xyz${text}!`);
     assert.equal(xxhash32(bytes, 3, bytes.length - 1), sum);
   });

@@ -42,7 +42,7 @@ test('an import cycle is found, even if it consists of types', () => {
   );
 });
 
-test('the tree is tidy', () => {
+test('the source tree follows the tidy rules', () => {
   assert.deepEqual(
     tidyTree().map((complaint) => `${complaint.path}:${complaint.line} ${complaint.what}`),
     [],
@@ -68,7 +68,7 @@ test('types and classes have unique names', () => {
   assert.deepEqual(sharedNamesInTree(), []);
 });
 
-test('a name that two types share is found, unless there is a reason for it', () => {
+test('duplicate type names are reported, unless an exception is listed', () => {
   const sources: Record<string, string> = {
     'client/reader.ts': 'export class Reader {}\nexport type Place = 1;\n',
     'engine/reader.ts': 'export interface Reader {}\nexport type Place = 2;\nexport function read() {}\n',

@@ -59,7 +59,7 @@ test('a small batch starts at once while large ones occupy every thread', () => 
   assert.equal(shard.running.size, 9);
 });
 
-test('a short burst starts no further thread, but a lasting queue of small batches does', async () => {
+test('a short burst starts no extra thread, but a sustained backlog of small batches does', async () => {
   const shard = shardOf();
   shard.add(50, true);
   for (let job = 0; job < 20; job++) {

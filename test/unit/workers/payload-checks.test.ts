@@ -50,7 +50,7 @@ function check(records: readonly SampleRecord[], checks = new PayloadChecks()): 
 
 const json = (id: number, value: unknown): SampleRecord => schemaRecord(null, withSchema(id, JSON.stringify(value)));
 
-test('each record that does not fit its schema is named with subject, id and reason', async () => {
+test('each record that does not match its schema is reported with its subject, schema ID and reason', async () => {
   register(1, { type: 'number' });
   register(2, { type: 'string' });
   const good = [json(1, 5), json(2, 'a'), schemaRecord(null, null), json(1, 6)];
@@ -66,7 +66,7 @@ test('each record that does not fit its schema is named with subject, id and rea
   assert.equal(errorMessage, `2 of the batch's records are refused: record 4: ${messageOf(1)} number`);
 });
 
-test('a schema that a header names by its GUID is compared with the whole value', async () => {
+test('if a header gives the schema GUID, the whole value is validated against that schema', async () => {
   const guid = Buffer.concat([Buffer.of(1), digestOf(register(3, { type: 'boolean' }))]);
   const record = (value: string): SampleRecord => ({
     ...schemaRecord(null, Buffer.from(value)),
@@ -92,7 +92,7 @@ test('compiled schemas and their references are refreshed when the registry chan
   assert.match((await check([json(4, 'a')], checks)).errorMessage!, /subject orders-value has no schema with id 4/);
 });
 
-test('a schema that cannot be used refuses records with the reason', async () => {
+test('records with an unusable schema are rejected with the reason', async () => {
   register(5, { $ref: 'lost.json' }, { references: [{ name: 'lost.json', subject: 'lost', version: 1 }] });
   assert.match(
     (await check([json(5, 5)])).errorMessage!,

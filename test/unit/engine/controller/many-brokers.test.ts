@@ -130,7 +130,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.image.written.broker(11)?.fenced, false);
   });
 
-  it('probes every broker when it becomes active: the previous leader may have died as a broker too', () => {
+  it('probes every broker on activation, because the previous active controller may have been a broker that died', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);

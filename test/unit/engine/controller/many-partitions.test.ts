@@ -7,7 +7,7 @@ import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 const topics = ['a', 'b', 'c', 'd', 'e', 'f'];
 const partitionsEach = 2000;
 
-/** A cluster with more partitions than one decision changes. */
+/** Creates a cluster with more partitions than a single decision may change. */
 function largeCluster(replicas: readonly number[]): FakeBrokers {
   assert.ok(topics.length * partitionsEach > controllerLimits.changesPerPart);
   const cluster = new FakeBrokers();
@@ -26,7 +26,7 @@ function clusterLedBy11(): FakeBrokers {
   return cluster;
 }
 
-/** Partitions by their leader, ISR and ELR. */
+/** Counts partitions by their leader, ISR and ELR. */
 function count(cluster: FakeBrokers): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const topic of topics) {

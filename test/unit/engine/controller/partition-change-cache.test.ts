@@ -40,7 +40,7 @@ const input = fc.record({
   exceptions: usual({}, { leaving: 1 }, { returning: 1 }),
 });
 
-test('a cached change is found only for inputs that differ in nothing but their epochs', () => {
+test('the cache hits only for inputs that are identical apart from their epochs', () => {
   let found = 0;
   fc.assert(
     fc.property(fc.array(input, { minLength: 200, maxLength: 200 }), (inputs) => {

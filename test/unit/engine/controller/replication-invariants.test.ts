@@ -80,7 +80,7 @@ function happen(cluster: FakeBrokers, [kind, a, b, c]: Event): void {
   }
 }
 
-/** The controller is deposed, with some of its last records lost, and elected again. */
+/** Deposes and re-elects the controller, which loses some of its latest records. */
 function takeOver(cluster: FakeBrokers, losing: number): void {
   if (losing % 2 === 0) {
     cluster.log.autoCommit = false;
@@ -143,7 +143,7 @@ function checkAll(cluster: FakeBrokers, before: Map<string, PartitionState>, inP
   }
 }
 
-/** A node that reads the log from its beginning. */
+/** Builds an image by replaying the log from its beginning. */
 function replayed(cluster: FakeBrokers): MetadataImage {
   const image = new MetadataImage();
   for (const [offset, record] of cluster.log.records.entries()) image.replay(record, offset);
@@ -151,7 +151,7 @@ function replayed(cluster: FakeBrokers): MetadataImage {
   return image;
 }
 
-/** A node that is given a snapshot. */
+/** Builds an image from a snapshot. */
 function restored(cluster: FakeBrokers): MetadataImage {
   const image = new MetadataImage();
   image.beginSnapshot();

@@ -59,7 +59,7 @@ test('an invalid restore field is rejected, and nothing is written', () => {
   assert.equal(fixture.records.length, count);
 });
 
-test('restored keys must fit their mechanism', () => {
+test('restored SCRAM keys must match their mechanism', () => {
   const codeOf = (keyBytes: number, iterations: number, isTruncated = false) => {
     const key = new Uint8Array(keyBytes);
     const extension = isTruncated

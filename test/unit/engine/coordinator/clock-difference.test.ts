@@ -33,7 +33,7 @@ test('delayed commits and the replay of an old log do not count as clock skew', 
     follower.follow(30, 0, (commit) => (commit % 5 === 0 ? 5 : 4000)),
     [],
   );
-  // An hour of log in half a minute.
+  // Replay an hour of the log in half a minute.
   assert.deepEqual(
     follower.follow(30, 0, (commit) => 3_600_000 - commit * 60_000),
     [],

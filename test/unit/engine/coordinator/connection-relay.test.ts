@@ -99,7 +99,7 @@ test('a connection that a dying shard never accepted is closed once, and its des
   }
 });
 
-test('a connection goes to the requested shard, but returns if that has more connections or is dead', () => {
+test('a connection goes to the requested shard, but returns if that shard has more connections or is dead', () => {
   const { counts, connectionCounts, dead, sentTo, give } = setUp(3);
   for (const shard of [0, 0, 0, 1, 1, 2]) counts[shard]!.enter(address);
   const numbers = () => [0, 1, 2].map((shard) => ConnectionCounts.of(connectionCounts, shard));

@@ -62,7 +62,7 @@ test('writers stop at the reserve at any rate, and resume a little above it', ()
   assert.deepEqual([1.1 * gib, 1.3 * gib, 1.1 * gib, 0].map(isFullWith), [true, false, false, true]);
 });
 
-test('one stuck write makes a directory hung although others complete, and a relapse doubles the recovery', () => {
+test('one stuck write marks a directory as hung even if others complete, and a recurrence doubles the recovery time', () => {
   const { clock, watch, changes } = monitored();
   for (let round = 0; round < 2; round++) {
     const ended = watch.begin('write');
@@ -94,7 +94,7 @@ test('an fsync may take longer, and time in which the process was suspended does
   assert.ok(!health.areWritesHung);
 });
 
-test('compaction does not make a directory full, but may use the reserve of one that is', () => {
+test('compaction never fills a directory, but may use the reserve of a full one', () => {
   const { clock, health, volume, changes } = monitored();
   volume.usableBytes = 2 * gib;
   clock.advance(2000);

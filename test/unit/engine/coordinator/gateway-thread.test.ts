@@ -38,13 +38,13 @@ test('callers use all SASL listeners, but passwords work on the inter-broker lis
   ]);
 });
 
-test('callers use no listener that requires certificates, and no open one beside a SASL listener', () => {
+test('callers never use a listener that requires certificates, or an unauthenticated one if a SASL listener exists', () => {
   assert.deepEqual(chosen(['SSL', 'SSL'], { 'listener.name.first.ssl.client.auth': 'required' }), ['SECOND']);
   assert.deepEqual(chosen(['SSL', 'SSL'], { 'ssl.client.auth': 'required' }), []);
   assert.deepEqual(chosen(['PLAINTEXT', 'SASL_SSL'], { 'listener.name.second.ssl.client.auth': 'required' }), []);
 });
 
-test('callers never get the certificate of the node, and learn why if no listener works without one', async () => {
+test("callers never use the node's certificate, and get an explanation if every listener requires one", async () => {
   const certificates = new TrialCertificates();
   const peer = { listener: 'FIRST', address: '127.0.0.1:1' };
   const task = {

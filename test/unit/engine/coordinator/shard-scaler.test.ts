@@ -11,13 +11,13 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 const checkIntervalMs = 250;
 const threadStartMs = 200;
 
-/** A model of a node. Each client has one connection and one slot, and its demand falls half on the shard of each. */
+/** A model of a node. Each client's demand is split evenly between its connection's shard and its slot's shard. */
 class Model {
   readonly clock = new SteppedClock();
   readonly placement = new SharedMetadataWriter().placement;
   readonly scaler: ShardScaler;
   readonly pinned = new Set<number>();
-  /** By client, in cores. */
+  /** Each client's CPU demand, in cores. */
   demands: number[] = [];
   moves = 0;
   private readonly connections = new Map<number, number>();
@@ -96,7 +96,7 @@ test('a burst gets a second shard within three checks, and further shards soon a
   assert.equal(node.placement.shardsInUse, 8);
 });
 
-test('no more shards are used than the limit, and none for a load that cannot be divided', () => {
+test('the shard count stays within the limit, and no shard is added for an indivisible load', () => {
   const limited = new Model(3);
   limited.offer(10);
   limited.run(20_000);

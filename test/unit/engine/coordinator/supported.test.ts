@@ -33,7 +33,7 @@ test('a Java security plugin is rejected, unless it is an Apache Kafka class tha
     'create.topic.policy.class.name': '',
     'sasl.oauthbearer.jwt.retriever.class': 'org.apache.kafka.common.security.oauthbearer.FileJwtRetriever',
     'metric.reporters': 'com.example.Reporter',
-    // Apache Kafka only logs an error if it does not find them.
+    // Apache Kafka only logs an error if these classes are missing.
     'security.providers': 'com.example.Fips, com.example.Other',
   };
   assert.deepEqual(unsupported(withProperties(set)), []);

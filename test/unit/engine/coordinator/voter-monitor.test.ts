@@ -37,7 +37,7 @@ test('a controller whose disk was replaced suggests the two commands that make i
   );
   place.voters = [voter(1, 'one'), voter(2, 'two'), voter(3, 'new')];
   assert.deepEqual(said(2000), ['this controller is now a voter']);
-  // Later only an administrator removes the vote.
+  // From here on, only an administrator removes the voter.
   place.voters = [voter(1, 'one')];
   assert.deepEqual(said(60_000), []);
 });

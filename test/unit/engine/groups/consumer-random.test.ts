@@ -63,7 +63,7 @@ class Consumer implements Client {
   owned: readonly Owned[] = [];
   topics: readonly string[] = ['a'];
   pattern = '';
-  /** Its last heartbeat was rejected or got no response, so it sends all fields again. */
+  /** Whether to resend all fields, because the last heartbeat was rejected or got no response. */
   tellsAll = true;
   waiter: number | null = null;
   heardAtMs = 0;
@@ -322,7 +322,7 @@ class Run extends MachineRun {
     }
   }
 
-  /** The oldest append completes, and sometimes fails. */
+  /** Completes the oldest append, sometimes with an error. */
   private decide(mayFail: boolean): void {
     this.machine.tailCommitted(this.now);
     this.settle();

@@ -186,7 +186,7 @@ class Run extends MachineRun {
     this.settle();
   }
 
-  /** The process ends: waiting calls get no response, and only the log remains. */
+  /** Simulates a crash. Pending calls get no response, and only the log survives. */
   private restart(): void {
     const known = this.machine;
     known.tailCommitted(this.now);

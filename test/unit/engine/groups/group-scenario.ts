@@ -79,7 +79,7 @@ export class GroupScenario extends MachineRun {
     this.settle();
   }
 
-  /** Appends that were held back succeed, or fail with `code`. */
+  /** Completes the held appends, with the error `code` if it is given. */
   release(code = 0): void {
     this.holds = false;
     for (const append of this.held.splice(0)) this.appended(append, code);

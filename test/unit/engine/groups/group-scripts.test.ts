@@ -1,6 +1,6 @@
 /**
- * Group scenarios: each file in scripts/ is a list of commands, every one followed by what the machine did.
- * MILLRACE_REWRITE=1 records them again; read the diff.
+ * Each file in scripts/ is a group scenario: a list of commands, each followed by the state machine's effects. Set
+ * MILLRACE_REWRITE=1 to re-record them, and review the diff.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ function wordsOf(parts: readonly string[]): Words {
   return Object.fromEntries(parts.map((part) => part.split('=') as [string, string]));
 }
 
-/** `t-0`, or `t-0=5`. */
+/** Parses `t-0` or `t-0=5`. */
 function partitionOf(text: string): { topic: string; partition: number; offset: bigint } {
   const [, topic, partition, offset] = /^(.+)-(\d+)(?:=(-?\d+))?$/.exec(text)!;
   return { topic: topic!, partition: Number(partition), offset: BigInt(offset ?? 0) };
@@ -168,7 +168,7 @@ function replay(script: string): string {
 }
 
 for (const name of readdirSync(folder).sort()) {
-  test(`the scenario in ${name}`, () => {
+  test(`the scenario in ${name} has its recorded effects`, () => {
     const file = new URL(name, folder);
     const recorded = readFileSync(file, 'utf8');
     const replayed = replay(recorded);

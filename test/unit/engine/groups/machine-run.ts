@@ -23,7 +23,7 @@ export abstract class MachineRun {
     return { monotonicMs: this.nowMs, wallMs: this.wallStartMs + this.nowMs };
   }
 
-  /** Lets time pass, from one deadline to the next. */
+  /** Advances time from one deadline to the next. */
   advance(ms: number): void {
     const end = this.nowMs + ms;
     while (this.machine.nextDeadlineMs <= end) {
@@ -34,7 +34,7 @@ export abstract class MachineRun {
     this.nowMs = end;
   }
 
-  /** A new machine that has read the log. Only the first `committed` records are known to be committed. */
+  /** Loads a new state machine from the log. Only the first `committed` records are known to be committed. */
   protected load(
     options: Pick<GroupMachineOptions, 'config'> & Partial<GroupMachineOptions>,
     committed = this.log.length,
@@ -58,7 +58,7 @@ export abstract class MachineRun {
   }
 }
 
-/** Takes 300 steps from each seed, and finishes. MILLRACE_GROUP_RUNS sets another number of seeds. */
+/** Runs 300 steps per seed, and then finishes the run. MILLRACE_GROUP_RUNS overrides the number of seeds. */
 export function runSeeds(count: number, begin: (seed: number) => { step(): void; finish(): void }): void {
   for (let seed = 1; seed <= Number(process.env.MILLRACE_GROUP_RUNS ?? count); seed++) {
     const run = begin(seed);

@@ -88,7 +88,7 @@ test('uncommitted offsets are visible only to deletions', () => {
   store.handedOver([gone]);
   assert.equal(store.hasWritten('g', 't', 0), false);
   assert.deepEqual(store.written('g'), []);
-  // The last two failed: the first one stands.
+  // The last two appends fail, so the first one stays in effect.
   store.decided([second]);
   store.decided([gone]);
   assert.equal(store.hasWritten('g', 't', 0), true);

@@ -40,7 +40,7 @@ test('many members and long names are counted, not kept', () => {
   assert.ok(JSON.stringify(told).length < 10_000);
 });
 
-test('the memory for all groups has a limit: the group whose last rebalance is oldest is forgotten first', () => {
+test('the history has a total memory limit, and evicts the least recently rebalanced group first', () => {
   const rebalances = new Rebalances();
   const reason = 'z'.repeat(groupLimits.rebalanceReasonLength);
   const count = Math.ceil(groupLimits.rebalanceBytesPerPartition / 500);

@@ -36,7 +36,7 @@ const ours = (t: TestContext, ...directories: string[]) =>
 const javas = (t: TestContext, directory: string) =>
   start(t, 'java', [...javaProgram(join(support, 'apache/java/LockHolder.java')), join(directory, '.lock')]);
 
-it('refuses a second start in one line, and leaves no trace but .lock', async (t) => {
+it('rejects a second start with a one-line error, and creates no file except .lock', async (t) => {
   const directory = tempDirFor(t);
   const other = tempDirFor(t);
   const first = await ours(t, directory);

@@ -94,7 +94,7 @@ test('the log start moves within the tier, and to the local start when tiering e
   assert.deepEqual(offsetsOf(log), [100, 100, 100]);
 });
 
-test('a damaged snapshot is refused, and the log stays as it was', async () => {
+test('a corrupt snapshot is rejected, and the log is unchanged', async () => {
   const log = await begunLog();
   const damaged = { ...(await tierBeginning()), localLogStartOffset: 200, producerSnapshot: new Uint8Array(12) };
   await assert.rejects(

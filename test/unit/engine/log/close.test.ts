@@ -30,7 +30,7 @@ test('after a clean close a producer may retry its last five batches, even if th
 
 const config = { segmentBytes: 1000, indexIntervalBytes: 100 };
 
-test('a power failure after a clean close loses nothing of the indexes', async () => {
+test('the indexes survive a power failure after a clean close', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80, timestampMs: 1_000_100 - (i % 5) });

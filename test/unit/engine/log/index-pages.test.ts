@@ -58,7 +58,7 @@ function expectedIndex(batches: number): Uint8Array {
   return new Uint8Array(view.buffer);
 }
 
-test('the indexes of an active segment stay within the budget, also after a recovery or a restart', async () => {
+test("an active segment's indexes stay within the budget, even after a recovery or a restart", async () => {
   const maxBytes = 64 * 1024;
   const disk = new SimulatedDisk();
   for (const cleanShutdown of [true, false, true]) {
@@ -74,7 +74,7 @@ test('the indexes of an active segment stay within the budget, also after a reco
   }
 });
 
-test('readers of more sealed indexes than fit the budget read one page for each lookup', async () => {
+test('when sealed indexes exceed the budget, each lookup reads one page', async () => {
   let reads: string[] = [];
   const fault = ({ kind, path }: { kind: string; path: string }): null => {
     if (kind.startsWith('read')) reads.push(`${kind} ${path.split('.')[1]}`);

@@ -43,7 +43,7 @@ test('every field of a log and of a segment is either transferred or deliberatel
   assert.deepEqual(Object.keys(segment).sort(), named({ ...segmentFields, ...segmentParts }, leftOutOfSegment));
 });
 
-test('a recovered log with unflushed sealed segments is resumed, and a flush there makes all of it durable', async () => {
+test('a recovered log with unflushed sealed segments can be transferred, and its new owner flushes all of it', async () => {
   const config = { segmentBytes: 1000, indexIntervalBytes: 100 };
   const batchOf = (baseSequence: number) => ({ producerId: 7n, producerEpoch: 0, baseSequence, valueBytes: 200 });
   const first = new SimulatedDisk();

@@ -48,7 +48,7 @@ function flip(bytes: Uint8Array, bit: number): void {
 
 async function filled(baseOffsets = offsetsOf(batches), choices: OpenChoices = {}) {
   const inner = new SimulatedDisk();
-  /** One entry for each of the next reads of the first segment: the bit that it flips. */
+  /** The bit to flip in each upcoming read of the first segment. */
   const misreads: (number | null)[] = [];
   const disk = new RotDisk(inner, (bytes, path, positionBytes) => {
     const bit = path === firstLog ? (misreads.shift() ?? null) : null;
@@ -119,7 +119,7 @@ test('a cleaning that misreads a base offset fails, and no record is lost or mov
   }
 });
 
-test('a search by time that meets a corrupt batch fails, and does not skip the records after it', async () => {
+test('a timestamp lookup fails on a corrupt batch instead of skipping the records after it', async () => {
   const { log, misreads } = await filled();
   const offset = 3 * count;
   const search = () => promised<OffsetAndTimestamp>((done) => log.lookUpOffset(offset, done));

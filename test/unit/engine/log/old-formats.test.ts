@@ -1,6 +1,4 @@
-/**
- * Logs that hold batches of magic 0 and 1: they are opened whole, read as they are, searched, truncated and compacted.
- */
+/** Logs with magic 0 and 1 batches can be opened, read unchanged, searched, truncated and compacted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '../../../../engine/base/promised.ts';

@@ -87,7 +87,7 @@ test('a segment that is truncated to nothing is indexed as a new one', async () 
   checkPartitionFiles(files, { isClosed: true, indexIntervalBytes: config.indexIntervalBytes });
 });
 
-test('a first batch larger than asked for is read whole', async () => {
+test('a first batch that exceeds the requested size is read in full', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { valueBytes: 9000 });
   await appendTo(log);

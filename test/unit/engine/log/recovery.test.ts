@@ -308,7 +308,7 @@ test('aborted transactions and the last stable offset survive a crash', async ()
   }
 });
 
-test('if everything above the log start is lost, no snapshot of producers remains', async () => {
+test('no producer snapshot remains if all records above the log start offset are lost', async () => {
   const { fixture, files } = await filled();
   const later = logNames(files).slice(1);
   const left: Record<string, Uint8Array> = { ...files, [firstLog]: files[firstLog].slice(0, 100) };
@@ -323,7 +323,7 @@ test('if everything above the log start is lost, no snapshot of producers remain
   assert.deepEqual(Object.keys(disk.contents()).filter(isSnapshot), []);
 });
 
-test('batches whose leader epoch is lower than the one before are kept, and the epochs come out as in Apache Kafka', async () => {
+test("batches with a decreasing leader epoch are kept, and the resulting epochs match Apache Kafka's", async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config: { ...config, segmentBytes: 10_000 } });

@@ -259,7 +259,7 @@ test('a timestamp lookup decompresses a batch within limits, and falls back to i
   assert.equal((await lookUp(log, 2_000_015)).offset, 1);
 });
 
-test('segments roll by time of their first batch, by a full index and by offset', async () => {
+test('segments roll on the age of their first batch, on a full index and on the offset range', async () => {
   const byTime = await openTestLog(new SimulatedDisk(), logFixture(), { config: { segmentMs: 1000 } });
   for (const timestampMs of [5000, 6000, 6001, 7001, 7002]) await appendTo(byTime, { timestampMs });
   assert.equal(byTime.segmentCount, 3);

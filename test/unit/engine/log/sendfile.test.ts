@@ -41,7 +41,7 @@ async function regionFrom(
   return { range, bytes };
 }
 
-/** Pins the first records of a log and keeps them while something happens to it. */
+/** Keeps the first records of a log pinned while `happens` runs. */
 async function pinnedWhile(
   t: TestContext,
   config: Partial<LogConfig>,
@@ -65,7 +65,7 @@ async function pinnedWhile(
   return { same: length === range.lengthBytes && bytes.equals(expected.bytes.subarray(0, length)), wasTruncated };
 }
 
-/** The offset after the last batch; every batch is whole. */
+/** Returns the offset after the last batch. All batches must be complete. */
 function endOf(bytes: Uint8Array): number {
   let at = 0;
   let next = -1;
@@ -83,8 +83,8 @@ async function filled(t: TestContext, config: Partial<LogConfig>, sizes: readonl
   return log;
 }
 
-describe('records that are sent from their file', () => {
-  it('are whole batches below the bound: those that a read returns, or at least half of them', async (t) => {
+describe('records sent with sendfile', () => {
+  it('are complete batches below the bound, and at least half of what a read returns', async (t) => {
     const random = new SeededRandom(7);
     const below = (bound: number) => random.below(bound);
     const sizes = Array.from({ length: 300 }, () => (below(4) === 0 ? below(60 * kib) : below(4 * kib)));
@@ -147,7 +147,7 @@ describe('records that are sent from their file', () => {
     assert.ok(wasTruncated);
   });
 
-  it('are read instead if they are few, if the index is too coarse, or if they are not known to be cached', async (t) => {
+  it('fall back to a read if they are few, the index is too coarse, or they may not be cached', async (t) => {
     const few = await filled(t, {}, [10, 10]);
     assert.equal((await regionFrom(few, 0)).range, null);
     const coarse = await filled(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));

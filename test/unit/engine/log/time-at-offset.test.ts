@@ -11,7 +11,7 @@ test('the timestamp at an offset comes from the next data batch below the bound,
   const log = await openTestLog(new SimulatedDisk(), logFixture(), {
     config: { segmentBytes: 400, indexIntervalBytes: 100 },
   });
-  /** By offset; null for a marker. */
+  /** Timestamps by offset, with null for a marker. */
   const times: (number | null)[] = [];
   const bounds = [0];
   for (let batch = 0; batch < 60; batch++) {
@@ -46,7 +46,7 @@ test('a batch without a timestamp has an unknown time', async () => {
   assert.equal(await promised((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
 });
 
-test('aborted records have no time, and committed ones between them do', async () => {
+test('aborted records yield no timestamp, but committed records between them do', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   const send = (producerId: bigint, baseSequence: number, timestampMs: number) =>
     appendTo(log, { count: 1, timestampMs, producerId, producerEpoch: 0, baseSequence, isTransactional: true });

@@ -32,7 +32,7 @@ function setUp() {
   return { writer, reader, create };
 }
 
-test('names, configs and replicas of live topics', () => {
+test('the names, configs and replicas of live topics can be read', () => {
   const { writer, reader, create } = setUp();
   const two = create(
     'two',

@@ -229,7 +229,7 @@ test('the partitions with the highest lag have samples, and all count in sums', 
   assert.ok(!page.types.has('burrow_kafka_consumer_lag_total'));
 });
 
-test("the size of a log is reported in percent of its topic's limit, or of the node's, and is 0 without one", () => {
+test("log size is reported as a percentage of the topic's or node's limit, or as 0 if there is no limit", () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   const config = encodeTopicConfig(new Map([['retention.bytes', '3000']]));
   fixture.createTopic({ id: randomUuid(random), name: 'own', isInternal: false, config }, [partitionState({})]);

@@ -28,7 +28,7 @@ test('counters continue when a share partition moves to another shard, and gauge
   assert.deepEqual(shown(totals, 2 + oldestReportMs), ['g 10 0', 'g/t/0 10 0', 'omitted 0']);
 });
 
-test('series are limited, and idle ones make room', () => {
+test('the number of series is limited, and idle series are evicted', () => {
   const totals = new ShareTotals(1);
   totals.reported(0, report('g', [0, 1], 7), 0);
   totals.reported(1, report('h', [0]), 0);

@@ -240,7 +240,7 @@ test('a connection is closed at once if its peer disconnects with nothing left t
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('replies leave in the order of the requests', async () => {
+test('responses are sent in request order', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 4; i++) fixture.transport.deliver(requestFrame(i, 8));
   for (const index of [2, 1, 3]) fixture.started[index]!.respond([Buffer.of(index)]);

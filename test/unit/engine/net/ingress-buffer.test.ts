@@ -40,7 +40,7 @@ test('a connection that fills the shared receive buffer gets its own chunk for t
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('a block with another holder is not overwritten: the next bytes go elsewhere', () => {
+test('a block that is still referenced elsewhere is not overwritten by the next read', () => {
   const { fixture, memory, buffer, receive } = setUp();
   const first = requestFrame(1, memory.landingBytes - 4);
   receive(first);

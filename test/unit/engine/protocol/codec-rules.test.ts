@@ -68,7 +68,7 @@ test('unsupported versions are rejected when encoding and decoding', () => {
   }
 });
 
-test('tagged fields: written when not the default, in the order of their tags, known and unknown', () => {
+test('known and unknown tagged fields are written in tag order, and omitted if they have the default value', () => {
   const message = {
     clusterId: 'c',
     replicaState: { replicaId: 7 },
@@ -106,7 +106,7 @@ test('tags are written in numeric order, regardless of field order', () => {
   fails('field-not-in-version', () => encodeTransactionLogValue(new Writer(), value, 0));
 });
 
-test('a null struct as tagged field is a 0, as Kafka writes it', () => {
+test('a null struct in a tagged field is encoded as 0, as in Kafka', () => {
   const hex = hexOf((w) => encodeConsumerGroupMemberMetadataValue(w, { classicMemberMetadata: null }, 0));
   assert.equal(hex, '010101010101ffffffff0101000100');
   const decoded = decodeConsumerGroupMemberMetadataValue(new Reader(Buffer.from(hex, 'hex')), 0);
@@ -125,7 +125,7 @@ test('the client id in a flexible header is not compact', () => {
   assert.equal(decodeRequestHeader(new Reader(Buffer.from(hex, 'hex')), 2).clientId, 'ab');
 });
 
-test('bytes and strings are read from shared memory, bytes as views of it', () => {
+test('strings and bytes can be read from shared memory, and bytes are not copied', () => {
   const shared = new Uint8Array(new SharedArrayBuffer(64));
   const writer = new Writer(shared);
   encodeFetchRequest(writer, { rackId: 'zürich', unknownTaggedFields: [{ tag: 9, data: Uint8Array.of(1, 2) }] }, 13);

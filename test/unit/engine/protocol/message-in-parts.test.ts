@@ -26,7 +26,7 @@ function* partsOf<T>(all: readonly T[], max: number): Generator<readonly T[], re
 }
 
 test('a message whose lists are encoded in parts, even nested ones, equals one encoded at once', () => {
-  // Counts of one byte and of two, an empty list, and one that is as long as a part.
+  // Covers one-byte and two-byte counts, an empty list, and a list of exactly one part.
   const topics = [topic('a', 3), topic('b', 300), topic('c', 0), topic('d', 7), topic('e', 8), topic('f', 150)];
   const message: Init<MetadataResponse> = { brokers: [{ nodeId: 1, host: 'h', port: 9 }], clusterId: 'c', topics };
   for (let version = 0; version <= 13; version++) {

@@ -70,7 +70,7 @@ test('varints round-trip at their limits, and overlong or truncated ones are rej
   fails('bad-varint', () => new Reader(new Uint8Array(10).fill(0xff)).varlong());
 });
 
-test('a null is -1 in the old forms and 0 in the compact ones', () => {
+test('null is encoded as -1 in non-compact types and as 0 in compact types', () => {
   for (const compact of [false, true]) {
     const bytes = bytesOf((w) => {
       w.nullableString(null, compact);
@@ -103,7 +103,7 @@ test('a null is -1 in the old forms and 0 in the compact ones', () => {
   fails('unexpected-null', () => w.list(null, writeInt32, 0, true));
 });
 
-test('lengths beyond the bytes, and strings beyond an int16, are refused', () => {
+test('lengths beyond the buffer, and string lengths beyond an int16, are rejected', () => {
   fails('truncated', () => new Reader(Uint8Array.of(0, 5, 65)).string(false));
   fails('truncated', () => new Reader(Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 1)).bytes(false));
   fails('truncated', () => new Reader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 1)).bytes(true));
@@ -206,7 +206,7 @@ test('long records are spliced in by reference, short ones copied', () => {
   fails('out-of-range', () => writer.patchInt32(writer.sizeBytes, 1));
 });
 
-test('a tagged field gets its size however long it becomes, also after spliced bytes', () => {
+test('a tagged field of any length gets the correct size, even after spliced bytes', () => {
   for (const length of [0, 1, 127, 128, 16383, 16384, 70000]) {
     const writer = new Writer(new Uint8Array(8));
     writer.splice(new Uint8Array(4000));

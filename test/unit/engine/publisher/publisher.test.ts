@@ -58,7 +58,7 @@ class FakeShard {
   }
 }
 
-/** A publisher over an image that decisions write, with shards that act when told to. */
+/** A publisher whose image is written by controller decisions, with shards that the test steps manually. */
 class Fixture {
   readonly decisions = new DecisionFixture();
   readonly writer: SharedMetadataWriter;

@@ -1,4 +1,4 @@
-/** What a shard's readers see of topics and partitions in the shared columns. */
+/** Queries topics and partitions in the shared columns, as a shard would. */
 import type { LeaderEpoch, NodeId, TopicId, TopicRow } from '#engine/base/brands.ts';
 import type { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 

@@ -80,7 +80,7 @@ test('a torn write is left to recovery', async () => {
   }
 });
 
-test('a batch that is too large for a safe correction is named, unless it may be torn', async () => {
+test('a batch that is too large to correct safely is reported, unless it may be a torn write', async () => {
   const withFlip = (count: number) =>
     testBatch({ count, valueBytes: 100_000 / count }).map((byte, at) => byte ^ Number(at === 5000));
   await assert.rejects(corrected(segment, withFlip(1000)), /0\.log is corrupt at byte 0, offset 0/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { staticVoters } from '#engine/quorum/quorum-voters.ts';
 
-test('configured voters are reached by the first controller listener, and the last entry of an id counts', () => {
+test('static voters use the first controller listener, and the last entry for an ID wins', () => {
   const named = [
     { nodeId: 1, host: 'a.example', port: 9093 },
     { nodeId: 2, host: 'b.example', port: 9093 },

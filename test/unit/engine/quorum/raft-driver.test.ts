@@ -196,7 +196,7 @@ test('the quorum is described', async () => {
   });
 });
 
-test('quorum-state is as Apache Kafka writes it for static voters, with a checksum', async () => {
+test("quorum-state has Apache Kafka's format for static voters, plus a checksum", async () => {
   const disk = new SimulatedDisk();
   const node = await openNode(disk, { staticVoters: voters });
   await node.driver.start();

@@ -41,7 +41,7 @@ export function textOf(batch: ReplicatedBatch): string {
   return `${batch.baseOffset}@${batch.epoch}:${control ?? new TextDecoder().decode(batch.bytes)}`;
 }
 
-/** A log in memory that forgets what was not flushed when its node crashes. */
+/** An in-memory log that loses unflushed records when its node crashes. */
 export class MemoryLog implements RaftLogView {
   batches: ReplicatedBatch[] = [];
   base: OffsetAndEpoch = { offset: 0, epoch: 0 };
@@ -330,7 +330,7 @@ function unpacked(value: unknown): unknown {
   return isPacked ? new TextEncoder().encode(String(value.text)) : value;
 }
 
-/** Nodes, a network with partitions, and one clock: everything happens in the order of time, then of sending. */
+/** Nodes on a partitionable network with one clock. Events are ordered by time, and then by send order. */
 export class Cluster {
   readonly options: ClusterOptions;
   readonly nodes = new Map<number, Node>();

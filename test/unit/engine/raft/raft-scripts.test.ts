@@ -1,6 +1,6 @@
 /**
- * Quorum scenarios: each file in scripts/ is a list of commands, each followed by what it made the nodes do.
- * MILLRACE_REWRITE=1 records them again; read the diff.
+ * Each file in scripts/ is a quorum scenario: a list of commands, each followed by its effects on the nodes. Set
+ * MILLRACE_REWRITE=1 to re-record them, and review the diff.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

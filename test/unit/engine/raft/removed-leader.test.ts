@@ -47,7 +47,7 @@ test('a removed voter that restarts without knowing that its removal is committe
   const epoch = leader.raft?.epoch;
   removed.crash();
   removed.start();
-  // It hears from no other node for a while.
+  // Isolate the removed voter for a while.
   for (const { id } of cluster.nodes.values()) cluster.cuts.add(`${id}-${removed.id}`);
   cluster.advance(30_000);
   cluster.cuts.clear();
@@ -59,7 +59,7 @@ test('a removed voter that restarts without knowing that its removal is committe
 
 test('the fetch that commits the removal of the leader gets a response, even if it has no high watermark', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true });
-  // As before Fetch 18: the field is read as its default.
+  // Before Fetch v18, the field is absent and decodes as its default.
   const highWatermark = Number(2n ** 63n - 1n);
   const send = cluster.sendRequest.bind(cluster);
   cluster.sendRequest = (from, correlation, to, request) =>

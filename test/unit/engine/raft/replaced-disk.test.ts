@@ -56,7 +56,7 @@ function disturb(cluster: Cluster, random: ReturnType<typeof seededRandom>, turn
       else node.crash();
       return;
     case 5:
-      // One at a time, as an administrator would.
+      // Replace one disk at a time, as an administrator would.
       if (!isWhole(cluster)) return;
       node.replaceDisk();
       node.start();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('a leader that still responds stays, although the host of its broker is unreachable for all voters', () => {
+test("a responsive leader keeps its leadership, even if no voter can reach its broker's host", () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3] });
   const nodes = [...cluster.nodes.values()];
   for (const node of nodes) node.start();

@@ -281,7 +281,7 @@ test('a corrupt segment is not tiered until it has been repaired', async () => {
   await world.assertNothingLost();
 });
 
-test('uploads keep to their quota, which changes while they wait', async () => {
+test('uploads respect their quota, even if it changes while they wait', async () => {
   const world = await worldWith(0);
   world.dynamicConfigs = [['remote.log.manager.copy.max.bytes.per.second', String(100 * bytesPerOffset)]];
   await world.run(1);
@@ -340,7 +340,7 @@ const losses: Readonly<Record<string, readonly [from: number, to: number, missin
 };
 
 for (const [what, [from, to, missing]] of Object.entries(losses)) {
-  test(`when the list loses ${what}, the log start and the objects stay, and the loss is reported`, async () => {
+  test(`when the segment list loses ${what}, the log start offset and objects are kept, and the loss is reported`, async () => {
     const world = await worldWith(3);
     const keys = [...world.bucket.contents.keys()];
     world.kill();

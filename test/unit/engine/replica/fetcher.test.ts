@@ -266,7 +266,7 @@ test("a log that diverges from its leader is truncated, and a longer one request
   const script = new Script();
   const log = script.add(0);
   script.fetcher.changed();
-  // The leader's high watermark says nothing of a log that has yet to be truncated (KAFKA-14704).
+  // The leader's high watermark does not apply to a log that has yet to be truncated (KAFKA-14704).
   script.respondToPartitions({ partitionIndex: 0, highWatermark: 12n, divergingEpoch: { epoch: 2, endOffset: 7n } });
   assert.equal(script.asked(), '5/1 0@7');
   script.respondToPartitions({ partitionIndex: 0, errorCode: errorCode.OFFSET_OUT_OF_RANGE });
@@ -286,7 +286,7 @@ test('the epoch of the last record is sent even after a response without records
   assert.deepEqual(script.lastEpochs(), [3]);
   script.respondToPartitions({ partitionIndex: 0, highWatermark: 10n });
   assert.deepEqual(log.done, ['append 0 hw 10']);
-  // A new session names everything again.
+  // A new session starts with a full fetch.
   script.respond({ errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND });
   assert.deepEqual(script.lastEpochs(), [3]);
 });

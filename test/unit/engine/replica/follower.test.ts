@@ -111,7 +111,7 @@ test('the controller is notified of a log that cannot be truncated or opened whi
   const { cluster, partition } = await durableFollower();
   const { row } = partition.identity;
   const isUnusable = () => cluster.nodes.get(2)!.shards[0]!.replicas.metadata.runtime.isUnusable(row);
-  // As when the shard closes.
+  // This is the error raised when the shard closes.
   partition.replicationFailed(new LogError('closed', 'the log is closed'));
   assert.equal(isUnusable(), false);
   partition.replicationFailed(new DiskError('EACCES', 'truncate', partition.name));

@@ -1,4 +1,4 @@
-/** Follower bugs that Apache Kafka had, by their issue numbers. */
+/** Regression tests for known follower bugs in Apache Kafka, named by issue number. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FollowedPartition, type ReplicationOutcome } from '#engine/replica/follower.ts';
@@ -35,7 +35,7 @@ test('a log that is truncated below its high watermark logs that first, and lowe
   await cluster.until(() => log.highWatermark === 6, 'the follower knows what is committed');
   cluster.network.cut('1', '3');
   await cluster.restart(3);
-  // As an unclean election does.
+  // Simulate an unclean election.
   const { partitions } = cluster.controller.topics[0]!;
   const { leaderEpoch, partitionEpoch } = partitions[0]!;
   const elected = { leader: 3, isr: [3], leaderEpoch: leaderEpoch + 1, partitionEpoch: partitionEpoch + 1 };
@@ -47,7 +47,7 @@ test('a log that is truncated below its high watermark logs that first, and lowe
     ends.push([log.highWatermark, log.logEndOffset]);
     return log.logEndOffset === 2;
   }, 'the follower has truncated');
-  // Not earlier, or the new leader could replicate the missing records before it learns of its election.
+  // Heal only now, or the new leader could replicate the missing records before it learns of its election.
   cluster.network.heal();
   assert.deepEqual(
     ends.filter(([highWatermark, end]) => highWatermark > end),

@@ -34,7 +34,7 @@ test('the high watermark does not wait for a replica that the controller has jus
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
   assert.equal(made.highWatermark(101, 100, 1, 20), 100);
-  // Its directory has failed: its broker is alive, and the epoch stays.
+  // The replica's directory has failed, but its broker is alive and the epoch is unchanged.
   made.assign({ replicas: [1, 2, 3], isr: [1], leaderEpoch: 5, partitionEpoch: 8 }, 101, 20);
   assert.equal(made.highWatermark(101, 100, 1, 20), 101);
   assert.ok(made.fetched(2, 101, 0, 20, 102, 30));
@@ -111,7 +111,7 @@ test('a follower that lags for too long leaves the ISR; a response applies only 
 test('a follower that has reached the log end of its previous fetch counts as caught up at that time', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 150, 1000));
-  // More records arrived in between; it has everything that existed at its last fetch.
+  // More records have arrived since, but the follower has everything that existed at its last fetch.
   assert.ok(made.fetched(2, 150, 0, 20, 200, 1900));
   assert.equal(made.shrinking(200, 2000), null);
   assert.notEqual(made.shrinking(200, 2001), null);

@@ -1,4 +1,4 @@
-/** Moves of a log to another directory, on replicas in memory. */
+/** Tests log directory moves on in-memory replicas. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { moveLimits } from '#engine/base/partition-limits.ts';
@@ -117,7 +117,7 @@ test("files in the future log's directory that are not a log of the partition ar
   }
 });
 
-test('a damaged batch is not copied: the log stays and serves, and the move continues when the batch can be read', async () => {
+test('a corrupt batch pauses the move while the log keeps serving, and the move resumes once the batch is readable', async () => {
   const { cluster, partition, source, send, batches, begin, moved, logged } = await start();
   await send(3);
   const before = await batches();
@@ -132,7 +132,7 @@ test('a damaged batch is not copied: the log stays and serves, and the move cont
   assert.deepEqual((await batches()).slice(0, -1), before);
 });
 
-test('when the directory of the future log fails, the log stays where it is and serves', async () => {
+test("if the future log's directory fails, the current log keeps serving", async () => {
   const { cluster, partition, source, target, send, batches, begin, logged } = await start(slowly);
   await send(200);
   await begin();

@@ -45,7 +45,7 @@ class Life {
     this.producers = Array.from({ length: partitions }, (_, at) => new InsistentProducer(cluster, at, nextTimestampMs));
   }
 
-  /** Sent to the leader in the image or, like a client with stale metadata, to any node. */
+  /** Produces to the current leader or, like a client with stale metadata, to a random node. */
   produce(): void {
     const { random } = this.cluster;
     const partition = random.below(partitions);
@@ -57,7 +57,7 @@ class Life {
       count: 1 + random.below(4),
       valueBytes: 1 + random.below(300),
       timestampMs: firstMark + mark,
-      // It has its own producer, so a replica that forgets the batch is detected.
+      // Each batch has its own producer, which exposes a replica that forgets the batch.
       producerId: BigInt(partitions + mark),
       producerEpoch: 0,
       baseSequence: 0,

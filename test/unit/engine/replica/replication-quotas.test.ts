@@ -10,7 +10,7 @@ const batches = 50;
 const batch = testBatch({ count: 10, valueBytes: 2000 });
 const copiedBytes = batches * batch.length;
 
-/** Small fetches, so that one response is a small part of what a second allows. */
+/** Keep fetches small relative to one second's quota. */
 const properties = new Map([
   ['replica.fetch.max.bytes', String(batch.length)],
   ['replica.fetch.backoff.ms', '100'],
@@ -18,14 +18,14 @@ const properties = new Map([
 ]);
 
 interface CatchUp {
-  /** From the restart of the third node until its replica of each partition has everything. */
+  /** The time from node 3's restart until each of its replicas has caught up. */
   readonly throttledMs: number;
   readonly freeMs: number;
   /** The latency of an acks=all produce to the throttled partition during the catch-up. */
   readonly producedMs: number;
 }
 
-/** Node 3 was away while two partitions that node 1 leads grew; partition 0 is throttled on one side. */
+/** Node 3 catches up on two partitions led by node 1. Partition 0 is throttled on the given side. */
 async function catchUp(side: 'leader' | 'follower' | 'none'): Promise<CatchUp> {
   const replica = { leader: '0:1', follower: '0:3', none: '0:2' }[side];
   const topicConfigs = new Map([
@@ -77,10 +77,10 @@ async function assertThrottled(side: 'leader' | 'follower'): Promise<void> {
   assert.ok(producedMs < boundMs / 20, `a produce with those in sync takes ${producedMs}`);
 }
 
-test('replication that the leader throttles keeps to the rate, and delays no other partition', () =>
+test('leader-throttled replication respects the rate, and delays no other partition', () =>
   assertThrottled('leader'));
 
-test('replication that the follower throttles keeps to the rate, and delays no other partition', () =>
+test('follower-throttled replication respects the rate, and delays no other partition', () =>
   assertThrottled('follower'));
 
 test('a list of throttled replicas is read for one broker', () => {

@@ -30,7 +30,7 @@ test('a dead follower leaves the ISR, and rejoins once it has caught up', async 
   const cluster = await ReplicaCluster.start({ properties });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   cluster.kill(3);
-  // Not fenced: the leader alone notices that it lags.
+  // The follower is not fenced, so only the leader notices that it lags.
   const before = cluster.clock.monotonicMs();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   assert.ok(cluster.clock.monotonicMs() - before >= 1000, 'the ISR holds the high watermark back');
@@ -183,7 +183,7 @@ test('later batches of a new producer are rejected until it retries its rejected
   assert.equal(await produce(1, 0, 7n, 1), errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(await produce(1, 0, 8n, 50), 0, 'a producer whose state has expired continues with its next sequence');
   for (const sequence of [0, 1]) assert.equal(await produce(1, 0, 7n, sequence), 0);
-  // The row of a partition names its new leader a moment before the shard hears of it.
+  // A partition's row shows the new leader shortly before the shard is notified.
   const node = cluster.nodes.get(2)!;
   const before = cluster.state(0);
   cluster.controller.fence(1);
@@ -269,7 +269,7 @@ test("a follower whose log ends below the leader's log start offset restarts the
   cluster.fence(3);
   await cluster.run(20);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 6 })))?.errorCode, 0);
-  // As DeleteRecords does.
+  // Advance the log start offset, as DeleteRecords does.
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   assert.ok(leader.log.deleteRecordsBefore(8));
   leader.logChanged('start');
@@ -385,7 +385,7 @@ test('a new replica goes to the directory that was requested for it, and can be 
   }
 });
 
-test('followers replicate batches of the old formats as they are', async () => {
+test('followers replicate legacy-format batches unchanged', async () => {
   const cluster = await ReplicaCluster.start();
   const { log } = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const old = [...(await oldRecords(0, 0, 20)), ...(await oldRecords(1, 20, 40))];

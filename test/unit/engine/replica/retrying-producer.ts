@@ -16,7 +16,7 @@ const retriable: ReadonlySet<number> = new Set([
  */
 export class InsistentProducer {
   isStopping = false;
-  /** Waits until all its batches are acknowledged, and sends no more. */
+  /** Set once the producer has stopped and all its batches are acknowledged. */
   isDone = false;
   readonly #cluster: ReplicaCluster;
   readonly #partition: number;

@@ -23,7 +23,7 @@ test('after a kill a few replicas of a directory are recovered at a time, and al
     return cluster.controller.topics[0]!.partitions.every(({ isr }) => isr.length === 2);
   };
   await cluster.until(isInSync, 'all replicas are in sync again');
-  // num.recovery.threads.per.data.dir
+  // The limit comes from num.recovery.threads.per.data.dir.
   assert.equal(max, 2);
   assert.equal((await cluster.produceAndWait(1, 1, testBatch()))?.errorCode, 0);
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2);

@@ -23,7 +23,7 @@ interface Load {
   readonly valueBytes: number;
 }
 
-/** Producers of acks=all whose follower stalls, on both shards of the leader. */
+/** Stalls a follower while acks=all producers write to both shards of the leader. */
 async function stall(load: Load, properties: ReadonlyMap<string, string> = new Map()) {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 2, partitions: 1, properties });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
@@ -40,7 +40,7 @@ async function stall(load: Load, properties: ReadonlyMap<string, string> = new M
   return { cluster, responses };
 }
 
-/** All other requests to either shard are served as usual. */
+/** Asserts that both shards still serve all other requests. */
 async function assertServes(cluster: ReplicaCluster, valueBytes: number): Promise<void> {
   for (const client of [cluster.newClient(1), cluster.newClient(1)]) {
     assert.equal(await asksForVersions(cluster, client), true);

@@ -91,7 +91,7 @@ test('batches after one that could not be verified wait until it is retried', ()
   assert.equal(write(size, 102), 0);
 });
 
-test('batches that were verified before this node led again are verified once more, unless the transaction is open here', () => {
+test("batches verified before this node's re-election are verified again, unless their transaction is open in the log", () => {
   const { target, write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
   target.markersKnownSinceMs = 300;

@@ -100,7 +100,7 @@ test('client classes cannot use the slabs reserved for replication, control or e
   assert.equal(takeAll(fetch).length, 1, 'unreserved slabs are available to every class');
 });
 
-test('a class without a slab for small chunks takes a larger one that it has', () => {
+test('a class without a slab for small chunks falls back to a larger chunk', () => {
   const made = arena(5, [1, 1, 1, 1]);
   const large = [made.alloc(16_384, control), made.alloc(1024, ingress), made.alloc(1024, fetch)];
   made.alloc(1024, replication);

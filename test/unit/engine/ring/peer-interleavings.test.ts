@@ -30,7 +30,7 @@ interface PeerModule {
 type Mutations = readonly { readonly from: string; readonly to: string }[];
 const kind = { request: 16, completion: 17, chunk: 18 } as const;
 
-/** No schedule fails or is stopped early, and there are more than the given minimum. */
+/** Asserts that no schedule failed or was cut off, and that more than `min` were explored. */
 function assertAllHold(context: TestContext, result: ReturnType<typeof explore>, min: number): void {
   const { failure, schedules, truncated, longest } = result;
   assert.equal(failure, null, `${failure?.error.message}\n${failure?.schedule.join('\n')}`);
@@ -56,7 +56,7 @@ function load(mutations: Mutations = []): PeerModule {
   });
 }
 
-// --- two peers that both send requests, as many as they have credit for, over rings as small as the limits allow
+// Two peers each send as many requests as their credits allow, over the smallest permitted rings.
 
 const requests = 3;
 
@@ -116,8 +116,8 @@ test('credits: the explorer finds slots that a consumer keeps longer than the li
   assert.match(String(result.failure?.error.message), /full in spite of its credits/);
 });
 
-// Each access to the chunk is an explicit step. Poisoning is off, because the explorer would not see its fill.
-// --- a chunk that is shared with a peer must not change until it is returned
+// A chunk that is shared with a peer must not change until it is returned. Each access to the chunk is an explicit
+// step. Poisoning is off, because the explorer would not see its writes.
 
 function sharingChunks(module: PeerModule): Execution {
   const rings = [module.createRing(8), module.createRing(8)];

@@ -44,7 +44,7 @@ function assertHolds(result: Exploration, atLeast: number): void {
   assert.ok(result.schedules >= atLeast, `only ${result.schedules} schedules`);
 }
 
-// --- the ring alone: a producer that meets a full ring, a consumer that meets an empty one, across the index's wrap
+// The ring alone: the producer hits a full ring and the consumer an empty one, while the index wraps around.
 
 const attempts = 7;
 
@@ -133,7 +133,7 @@ for (const [name, mutations] of Object.entries(ringMutations)) {
   });
 }
 
-// --- ring and doorbell: a consumer that sleeps whenever there is nothing
+// The ring with its doorbell: the consumer sleeps whenever the ring is empty.
 
 const messages = 2;
 
@@ -169,7 +169,7 @@ function wakeExecution(module: RingModule, brokenTurn = false): Execution {
       yield* sleeper.stayAwake();
       yield* drain();
       if (brokenTurn) {
-        // The flag goes up after the last check of the ring.
+        // The flag is set after the last check of the ring.
         yield* sleeper.prepareToSleep();
         if (yield* sleeper.sleep()) yield park;
         continue;
@@ -193,7 +193,7 @@ function wakeExecution(module: RingModule, brokenTurn = false): Execution {
 
 const wakeOptions: ExploreOptions = { maxSteps: 60, outsideEvents: 1 };
 
-test('doorbell: no interleaving loses a wake-up, with other events coming between', (context) => {
+test('doorbell: no interleaving loses a wake-up, even with other events in between', (context) => {
   const module = load();
   const result = explore(() => wakeExecution(module), wakeOptions);
   assertHolds(result, 100);

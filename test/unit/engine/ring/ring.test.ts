@@ -49,7 +49,7 @@ test('a consumer keeps fewer slots than the limits allow for, and none of a drai
   assert.equal(producer.freeSlots(), slots);
 });
 
-test('any order of batches arrives as it was sent, wherever the int32 index wraps', () => {
+test('batches arrive in the order sent, wherever the int32 index wraps', () => {
   const step = fc.record({ push: fc.integer({ min: 0, max: 6 }), pull: fc.integer({ min: 0, max: 6 }) });
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 20 }), fc.array(step, { maxLength: 40 }), (before, steps) => {

@@ -25,7 +25,7 @@ function load(mutations: Mutations = []): TableModule {
   });
 }
 
-/** Values that show every way of tearing: they differ in the low and in the high word. */
+/** These values differ in both their low and high words, so any torn read is detected. */
 const states = [0, 0x1_0000_0002, 0x2_ffff_ffff] as const;
 
 function table(module: TableModule) {

@@ -10,7 +10,7 @@ import type { RingPeerResult, RingPeerSetup } from './ring-peer.ts';
 const requests = byLength(20_000, 100_000);
 
 test('two threads under stress: every chunk arrives intact and in order, and none leaks', async (context) => {
-  // As tight as the limits allow, so that full rings, empty rings and an empty arena are met all the time.
+  // Use the smallest permitted sizes, so that full rings, empty rings and an exhausted arena occur constantly.
   const rings = [createRing(32, 0x7fffffff - 1000), createRing(32, 0x7fffffff - 1000)];
   const doorbells = createDoorbells(2);
   const workers = [0, 1].map((self) => {

@@ -53,7 +53,7 @@ test('turns started by other events reuse the pending wait, which still wakes th
       assert.equal(sleeper.sleep(), true);
     }
     assert.equal(ringDoorbell(words, 0), true);
-    // Before the callback of that ring has run, another turn may end and the bell ring once more.
+    // Another turn may end, and the doorbell may ring again, before the first wake-up's callback has run.
     sleeper.stayAwake();
     sleeper.prepareToSleep();
     assert.equal(sleeper.sleep(), true);

@@ -11,7 +11,7 @@ import { FakeTransport } from '../../../support/worlds/fake-transport.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const maxResponseBytes = 1000;
-/** Flexible: its response header has tags. */
+/** A flexible version, whose response header has tagged fields. */
 const flexible = { key: apiKey.Vote, version: 2 };
 const plain = { key: apiKey.Fetch, version: 11 };
 
@@ -141,7 +141,7 @@ describe('RpcClient', () => {
     ]);
   });
 
-  it('does not hammer a peer that accepts and hangs up', () => {
+  it('backs off from a peer that accepts connections and then closes them', () => {
     const { clock, transports, send } = fixture();
     for (let round = 0; round < 20; round++) {
       send('a', 1);

@@ -61,7 +61,7 @@ test('invalid certificate mapping rules do not lock out other clients', () => {
   assert.throws(() => new ListenerSettingsCache(() => config).of('CONTROLLER'), /Invalid rule/);
 });
 
-test('settings for a listener or mechanism that does not exist are named', () => {
+test('settings for an unknown listener or mechanism are reported', () => {
   const wrong = ['listener.name.OTHER.ssl.client.auth', 'listener.name.other.PLAIN.sasl.jaas.config'];
   const right = ['listener.name.other.plain.sasl.jaas.config', 'listener.name.other.sasl.jaas.config'];
   const config = parseBrokerConfig(

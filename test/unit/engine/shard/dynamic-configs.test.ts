@@ -45,7 +45,7 @@ import { TierStage } from '../remote/read/tier-fixture.ts';
 const dynamicKeys = [...brokerKeys.values(), ...dynamicOnlyBrokerKeys.values()].filter(
   ({ mode }) => mode !== 'read-only',
 );
-/** Keys with defaults for topics. */
+/** The broker keys that provide topic defaults. */
 const ofTopics = new Set([...topicSynonyms.values()].flat().map(({ name }) => name)).add('producer.id.expiration.ms');
 const candidates = [
   '127.0.0.1:5',
@@ -89,7 +89,7 @@ function noteAsked(shard: Shard, asked: Set<string>): void {
   shard.config.effective = { ...effective, values: new AskedValues(effective.values, asked) };
 }
 
-/** Uploads, deletions and reads of a tier that has started before. */
+/** Records the keys that a running tier reads for uploads, deletions and fetches. */
 async function askedByTier(asked: Set<string>): Promise<void> {
   const [world, stage] = [new TierWorld(), new TierStage()];
   await world.run(1);
@@ -106,7 +106,7 @@ async function askedByTier(asked: Set<string>): Promise<void> {
   get.mock.restore();
 }
 
-/** Connections, replication and moves of a broker that has run for a while. */
+/** Records the keys that a running broker reads for connections, replication and log moves. */
 async function askedByReplicas(asked: Set<string>): Promise<void> {
   const topicConfigs = new Map([
     ['leader.replication.throttled.replicas', '*'],
@@ -157,7 +157,7 @@ async function askedByCleaner(asked: Set<string>): Promise<void> {
   }
 }
 
-/** The first batch of a transaction. With the key off, its partition is not verified, and nothing else is needed. */
+/** Sends a transaction's first batch. With verification disabled, no further setup is needed. */
 function askedByTransactions(asked: Set<string>): void {
   const properties = { 'transaction.partition.verification.enable': 'false' };
   const { values } = resolveBroker(
@@ -174,7 +174,7 @@ function askedByTransactions(asked: Set<string>): void {
   assert.deepEqual(codes, [0]);
 }
 
-/** How clients authenticate to a broker, and the broker to others, before and after each change. */
+/** Runs client and inter-broker authentication before and after each change. */
 async function askedByLogins(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
@@ -204,7 +204,7 @@ async function askedByLogins(asked: Set<string>): Promise<void> {
   }
 }
 
-/** The principal of a ticket and the service that a broker asks for, with a library that only reports them. */
+/** Exercises ticket principals and the requested service, with a stub Kerberos library that only reports them. */
 async function askedByKerberos(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',

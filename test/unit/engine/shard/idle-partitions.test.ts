@@ -48,7 +48,7 @@ test('idle partitions are closed after a while, and opened again by the next req
   const { replicas } = group.shards[0]!;
   assert.equal((await touchAll(group, 0, partitions)).errors.length, partitions);
   assert.equal(replicas.liveCount, partitions);
-  // These are more than a shard keeps, so idle ones are closed sooner until there are fewer.
+  // The partitions exceed the shard's limit, so idle ones are closed early until the count is within it.
   await pass(group, 180_000);
   assert.ok(replicas.liveCount <= 4096, `${replicas.liveCount} objects are left after three minutes`);
   await pass(group, 300_000);

@@ -17,7 +17,7 @@ const version = 9;
 /** If each producer held a 1 MB chunk, they would exhaust a shard's arena. */
 const producers = 50;
 
-/** To a partition of each shard, or of one. */
+/** Produces to one partition on each shard, unless `partitions` is given. */
 function produce(group: ShardGroup, valueBytes: number, partitions = [0, 1]): Uint8Array {
   const records = testBatch({ valueBytes, timestampMs: group.clock.wallMs() });
   const partitionData = partitions.map((index) => ({ index, records }));

@@ -30,7 +30,7 @@ const topics: readonly GroupTopic[] = Array.from({ length: 200 }, (_, index) => 
   partitions: index === 20 ? 300 : 1 + (index % 7),
 }));
 
-/** Without `names`: all topics. */
+/** Requests all topics if `names` is omitted. */
 function describeTopics(names?: readonly string[]): Uint8Array {
   const writer = new Writer();
   encodeMetadataRequest(writer, { topics: names?.map((name) => ({ name })) ?? null }, version);
@@ -80,7 +80,7 @@ async function responsesOf(group: ShardGroup, clients: readonly FakeClient[], be
 }
 
 function described(response: Uint8Array): MetadataResponse {
-  // Correlation id, no tagged fields.
+  // Skip the correlation ID and the empty tagged fields.
   return decodeMetadataResponse(new Reader(response, 5), version);
 }
 
@@ -146,7 +146,7 @@ test('a response with very many partitions is built over many turns, and other r
   }
 });
 
-test('a long response describes each topic as it is when its turn comes', async () => {
+test("a long response shows each topic's state at the time when that topic is encoded", async () => {
   const group = steppedGroup();
   const { metadata } = group;
   bounds.describedAtOnce = 16;

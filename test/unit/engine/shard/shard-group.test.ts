@@ -24,7 +24,7 @@ function oneRecordEach(partitions: readonly number[], nowMs: number): Map<number
   return new Map(partitions.map((partition) => [partition, batch(['a'], nowMs)]));
 }
 
-/** Offset 0 in each of them, in this order. */
+/** Returns fetch offset 0 for each partition, in the given order. */
 function fromStart(...partitions: readonly number[]): Map<number, number> {
   return new Map(partitions.map((partition) => [partition, 0]));
 }

@@ -33,7 +33,7 @@ function fetchFrame(random: SeededRandom): Uint8Array {
   return requestFrame(1, versions.fetch, 1, writer.toBytes());
 }
 
-/** Sends requests as the broker takes them, in two parts or one. */
+/** Sends each request in one or two parts, as fast as the broker reads them. */
 class RetryingClient extends FakeClient {
   override isNative = true;
   asked = 0;

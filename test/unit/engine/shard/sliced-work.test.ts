@@ -15,7 +15,7 @@ function startOne() {
     topics.partitionRow(topics.findByNameString(topic.name), index),
   );
   let offset = 1;
-  /** Another leader is published. */
+  /** Publishes a leader change. */
   const elect = (row: number, leader: number): void => {
     const directories = [firstDirectory, firstDirectory];
     const state = { leader, leaderEpoch: offset, partitionEpoch: offset, replicas: [1, 2], isr: [1, 2], directories };

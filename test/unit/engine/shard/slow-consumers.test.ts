@@ -75,7 +75,7 @@ test('consumers that do not read are disconnected under memory pressure, and fol
   consumer.send(fetchAll);
   await group.settle();
   assert.deepEqual(recordsBytes(consumer), [], 'there is no memory left');
-  // It has no replica here, and gets that error at once: requests of other brokers do not wait for consumers.
+  // This follower has no replica here. It gets that error immediately, because brokers do not wait behind consumers.
   const follower = group.connect(0);
   follower.send(fetchOf(7));
   await group.settle();

@@ -4,7 +4,7 @@ import type { StateBatch } from '#engine/protocol/share-state.ts';
 import { combined, normalizeBatches } from '#engine/share-coordinator/batches.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
-/** Decides record by record. */
+/** A naive reference implementation that processes one record at a time. */
 function slowly(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   const all: StateBatch[] = [];
   for (let offset = Math.max(startOffset, 0); offset < 60; offset++) {
@@ -23,7 +23,7 @@ function slowly(batches: readonly StateBatch[], startOffset: number): StateBatch
 }
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`each record gets the highest count, then the highest state; MILLRACE_SEED=${seed}`, () => {
+test(`each record gets the highest delivery count, then the highest state; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   const some = (): StateBatch[] =>
     Array.from({ length: random.below(7) }, () => {

@@ -37,7 +37,7 @@ class Host {
   machine = this.load();
   private calls = 0;
 
-  /** A new machine that has read the log. `tailFrom`: the high watermark, if it lies below the end. */
+  /** Loads a new state machine from the log. `tailFrom` is the high watermark, if that is below the log end offset. */
   load(tailFrom = -1): ShareStateMachine {
     const machine = new ShareStateMachine({
       logger: new MemoryLogger(),

@@ -75,21 +75,21 @@ test('batches stay whole unless the limit is strict, and form in-flight batches 
   assert.equal(queue.take({ maxRecords: 1 }), '22-24x1');
 });
 
-test('a batch of very many records is handed out in parts', () => {
+test('a batch with very many records is acquired in parts', () => {
   const queue = new Queue('0-999999');
   assert.equal(queue.take(), '0-39999x1');
   queue.settle('a', [0, 39_999, accept]);
   assert.equal(queue.take(), '40000-79999x1');
 });
 
-test('gaps between batches are handed out with them, and hidden batches are archived', () => {
+test('gaps between batches are acquired with them, and hidden batches are archived', () => {
   const queue = new Queue('0-1 5-6 7-9! 10-10');
   assert.equal(queue.take(), '0-6x1 10-10x1');
   assert.equal(queue.settle('a', [0, 6, accept, accept, gap, gap, gap, accept, accept]), 'NONE');
   assert.equal(queue.records.startOffset, 10);
 });
 
-test('one bad batch leaves all records as they were', () => {
+test('one invalid batch leaves all records unchanged', () => {
   const queue = new Queue('0-9', { mayRenew: false });
   queue.take({ maxRecords: 5, isStrict: true });
   queue.take({ memberId: 'b', maxRecords: 2, isStrict: true });
@@ -157,7 +157,7 @@ test('a lowered delivery limit applies to records that are already released', ()
   assert.deepEqual([queue.take(), queue.records.startOffset], ['', 1]);
 });
 
-/** What a share coordinator keeps: the higher count wins, then the higher state. */
+/** Models the share coordinator's state, in which the higher delivery count wins, and then the higher state. */
 class Stored {
   startOffset = 0;
   readonly batches = new Map<number, StateBatch>();

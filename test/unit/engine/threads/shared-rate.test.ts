@@ -48,7 +48,7 @@ test("all shards share one rate, and a restarted shard continues its predecessor
   assert.equal(first.bytesPerSecond(), 150, 'three windows of both, over the two seconds that have passed');
 });
 
-test('very many windows are kept as fewer and longer ones', () => {
+test('a very large window count is reduced to fewer, longer windows', () => {
   const many = SharedRate.windows(2 ** 31 - 1, 2);
   assert.ok(many.count <= 1024);
   assert.equal(many.count * many.windowMs, (2 ** 31 - 1) * 2000);

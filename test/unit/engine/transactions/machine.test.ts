@@ -15,7 +15,7 @@ interface Producer {
 }
 
 const beginning = { producerId: -1n, epoch: -1 };
-/** The last epoch that clients get. */
+/** The highest producer epoch that is assigned to clients. */
 const lastOfClients = 32_766;
 const topics = [{ topic: 'orders', partitions: [0, 2] }];
 
@@ -86,7 +86,7 @@ test('a transaction is committed under the next epoch, with a marker for each pa
   assert.deepEqual({ epoch, isCommit, transactionVersion }, { epoch: 1, isCommit: true, transactionVersion: 2 });
   assert.deepEqual(host.markers[0]!.topics, topics);
   assert.equal(stateOf(host, 'a'), 'CompleteCommit');
-  // Its response was lost, so the client asks again: the same response, and no further record.
+  // The client retries after a lost response. It gets the same response, and no new record is written.
   const records = host.log.length;
   assert.deepEqual(end(host, first, true), ended);
   assert.equal(end(host, first, false)?.errorCode, errorCode.INVALID_TXN_STATE);
@@ -152,7 +152,7 @@ test('requests that arrive while a transaction is completing wait for a limited 
   assert.deepEqual(host.reply(late), { errorCode: errorCode.CONCURRENT_TRANSACTIONS });
 });
 
-test('while a transaction is being ended, requests of the next one wait, under a new epoch or producer id', () => {
+test("while a transaction is completing, the next one's requests wait, even with a new epoch or producer ID", () => {
   for (const lastEpoch of [0, lastOfClients]) {
     const host = new TransactionHost();
     const producer = begunAt(host, 'a', lastEpoch);
@@ -259,7 +259,7 @@ test('the next coordinator completes a prepared transaction', () => {
   host.start();
   assert.equal(stateOf(host, 'a'), 'CompleteCommit');
   assert.deepEqual(host.markers[0], host.markers[1]);
-  // If the end cannot be recorded, that is tried again.
+  // If the completion record cannot be written, the write is retried.
   host.writesMarkers = false;
   const next = { ...producer, epoch: 1 };
   add(host, next);
@@ -273,7 +273,7 @@ test('the next coordinator completes a prepared transaction', () => {
   assert.equal(stateOf(host, 'a'), 'CompleteAbort');
 });
 
-test('when the epochs of a producer id are used up, the client gets another id', () => {
+test('a client gets a new producer ID when its epochs are exhausted', () => {
   const host = new TransactionHost();
   let producer = begun(host, 'a');
   for (let index = 0; index < 32_765; index++) {
@@ -312,7 +312,7 @@ test('a record that cannot be written leaves the transaction as it was', () => {
   assert.equal(end(host, producer, true)?.errorCode, 0);
 });
 
-test('unused ids expire; those of open transactions do not', () => {
+test('unused transactional IDs expire, unless they have an open transaction', () => {
   const host = new TransactionHost();
   begun(host, 'idle');
   add(host, begun(host, 'open'));
@@ -388,7 +388,7 @@ function addedInTail(host: TransactionHost): Producer {
   return producer;
 }
 
-test('partitions count as added only when that record is committed, also for the next coordinator', () => {
+test('partitions count as added only once their record is committed, even on the next coordinator', () => {
   const host = new TransactionHost();
   const producer = addedInTail(host);
   const verify = () => host.call({ api: 'verifyPartitions', ...producer, topics });

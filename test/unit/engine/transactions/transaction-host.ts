@@ -1,4 +1,4 @@
-/** A host for a transaction machine without a log: records are committed when the test says so. */
+/** Hosts a transaction state machine without a real log. The test controls when records are committed. */
 import type { Moment } from '../../../../engine/base/topic-machine.ts';
 import type {
   TransactionCall,
@@ -44,7 +44,7 @@ export class TransactionHost {
     this.machine = this.start();
   }
 
-  /** Another leader reads the log. Only the first `committed` records are known to be committed. */
+  /** Loads the log as a new leader. Only the first `committed` records are known to be committed. */
   start(committed = this.log.length): TransactionMachine {
     this.machine = new TransactionMachine({ logger: this.logger, config: () => config });
     for (const [offset, { key, value }] of this.log.entries()) {
@@ -76,7 +76,7 @@ export class TransactionHost {
     return this.replies.get(waiter) as T | undefined;
   }
 
-  /** Ends the oldest append. */
+  /** Completes the oldest append. */
   commit(code = 0): void {
     const { id, records } = this.appends.shift()!;
     if (code === 0) this.log.push(...records.map((record) => encodeTransactionRecord(record, true)));

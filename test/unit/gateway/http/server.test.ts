@@ -47,7 +47,7 @@ it('serves the configured host names, and rejects unknown ones', async () => {
       assert.equal(await get(name), 200, name);
     for (const name of ['other.example', 'kafka.example.org', 'localhost.other.example'])
       assert.equal(await get(name), 421, name);
-    // A proxy may change the host, and the page keeps its own.
+    // A proxy may rewrite the Host header, while the page's origin stays the same.
     const headers = { origin: 'https://kafka.example', 'sec-fetch-site': 'same-origin' };
     assert.equal(await statusOf(service.port, 'POST', headers), 200);
     assert.equal(await statusOf(service.port, 'POST', { origin: 'https://other.example' }), 403);

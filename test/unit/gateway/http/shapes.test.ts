@@ -21,7 +21,7 @@ import {
 
 const read = (shape: Shape<unknown>, json: string) => shape.read(readJsonText(json), 'it');
 
-test('a field that may be missing may also be null, as Java clients write unset fields', () => {
+test('an optional field may also be null, which is how Java clients write unset fields', () => {
   const shape = object({ a: optional(text), b: settable(int32), c: settable(int32) });
   assert.deepEqual(read(shape, '{"a": null, "b": null}'), { a: undefined, b: null, c: undefined });
 });

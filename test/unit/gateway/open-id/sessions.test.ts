@@ -49,7 +49,7 @@ async function login(next = '/'): Promise<{ session: string; next: string }> {
   return sessions.finish(new URLSearchParams({ state, code: 'c' }), state);
 }
 
-test('a browser that comes back from the provider gets a session, and the page that it wanted', async () => {
+test('a browser that returns from the provider gets a session, and the page that it requested', async () => {
   const { session, next } = await login('/#topics');
   assert.equal(next, '/#topics');
   assert.equal(await sessions.tokenOf(session), 'token-1');

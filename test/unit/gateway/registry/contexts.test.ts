@@ -31,7 +31,7 @@ test('subjects, ids and settings below /contexts/NAME are those of the context',
   });
 });
 
-test('an alias stands for its subject', async () => {
+test('an alias resolves to its subject', async () => {
   for (const at of ['', '/contexts/.other']) {
     await ask('PUT', `${at}/config/old`, { alias: 'new', compatibilityLevel: 'BACKWARD' });
     await ask('POST', `${at}/subjects/old/versions`, { schema: '"long"' });

@@ -9,7 +9,7 @@ import { SchemaReader } from '../../../../gateway/registry/schema-reader.ts';
 import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
 const reader = new SchemaReader();
-/** A tenth of what a registry allows. */
+/** A tenth of the registry's limit. */
 const maxSteps = 200_000;
 
 function parse(schemaType: SchemaType, schema: object): ParsedSchema {
@@ -26,7 +26,7 @@ function compared(now: object, then: object): string[] {
   return incompatibilities('BACKWARD', parse('JSON', now), older, new Steps(maxSteps));
 }
 
-/** Each definition has two alternatives, which are both the next one. */
+/** Each definition has two alternatives, both of which refer to the next definition. */
 function doubling(levels: number, type: string): object {
   const next = (index: number) => ({ $ref: `#/definitions/d${index + 1}` });
   const definitions = Array.from({ length: levels }, (_, index) => [
@@ -95,7 +95,7 @@ test('long enums are compared, also with repetitions', () => {
   assert.deepEqual(compared({ enum: values }, { enum: [...values, 'v7'] }), []);
 });
 
-test('an Avro record whose defaults contain each other is written, or refused if they never end', () => {
+test('an Avro record with nested defaults is written, or rejected if they recurse infinitely', () => {
   let record: object = { type: 'record', name: 'r40', fields: [] };
   for (let level = 39; level >= 0; level--)
     record = { type: 'record', name: `r${level}`, fields: [{ name: 'f', type: [record], default: {} }] };

@@ -144,7 +144,7 @@ test('a dangling reference is rejected anywhere in a schema', () => {
     { definitions: { a: { not: { $ref: '#b' } } }, items: { $ref: '#/definitions/a' } },
   ];
   for (const schema of wrong) assert.throws(() => parse(schema), /there is no schema/, JSON.stringify(schema));
-  // An older version may have one, and can be replaced.
+  // An older version may have a dangling reference, and can still be replaced.
   const before = parseJsonSchema(JSON.stringify(wrong[1]), [], false);
   assert.deepEqual(parse({ properties: { a: text } }).unreadable(before), []);
   assert.ok(parse({ $ref: 'https://example.com/other.json' }));

@@ -6,7 +6,7 @@ import { elsewhere, registryWith } from './memory-registry.ts';
 
 const names = (count: number) => Array.from({ length: count }, (_, index) => `field_${index}`);
 
-/** Of each type, with this many fields. */
+/** Builds a schema of each type with the given number of fields. */
 const schemas: Readonly<Record<SchemaType, (fields: number) => string>> = {
   AVRO: (fields) =>
     JSON.stringify({
@@ -45,7 +45,7 @@ for (const schemaType of ['AVRO', 'JSON', 'PROTOBUF'] as const) {
   });
 }
 
-test('others register schemas while a long one is being read, and clients that send the same one share the work', async () => {
+test('parsing a long schema blocks no other registration, and is shared by clients that send the same schema', async () => {
   const reads = Promise.withResolvers<void>();
   const { register, longTasks } = registryWith(async (task) => {
     await reads.promise;

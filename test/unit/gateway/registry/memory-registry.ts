@@ -35,7 +35,7 @@ export async function elsewhere(task: SchemaTask): Promise<readonly string[]> {
   return outcome.texts;
 }
 
-/** The routes of such a registry. `ask` returns the response's JSON. */
+/** Serves the routes of an in-memory registry. `ask` returns the response's JSON. */
 export function registryOverHttp() {
   const { registry } = registryWith();
   const respond = makeApplication({

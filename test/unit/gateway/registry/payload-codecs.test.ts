@@ -65,7 +65,7 @@ test('damaged bytes are refused, whatever they claim', () => {
   const good = everything.encode(value);
   for (let end = 0; end < good.length; end++) assert.throws(() => everything.decode(good.subarray(0, end)));
   const empties = avro({ type: 'array', items: 'null' });
-  // A block that claims 2^62 values of no bytes.
+  // A block that declares 2^62 zero-length values.
   const claim = [...Array(8).fill(0xff), 0x7f, 0];
   assert.throws(() => empties.decode(Uint8Array.from(claim)), /too many empty values/);
   const tree = avro({ type: 'record', name: 'T', fields: [{ name: 'next', type: ['null', 'T'] }] });

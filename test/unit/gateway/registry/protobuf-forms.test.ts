@@ -84,7 +84,7 @@ service Calls {
 test('a text in the layout of Confluent’s registry comes back unchanged, blank lines included', () =>
   assert.equal(parseProtobuf(wellLaidOut, [], true).canonical, wellLaidOut));
 
-test('a compiled file has the oneofs of optional fields after all others, and each map as a list of messages', () => {
+test('a compiled file lists the synthetic oneofs of optional fields last, and represents maps as repeated messages', () => {
   const [order] = compiled(
     'syntax = "proto3"; message Order { optional string id = 1; oneof price { double limit = 2; int64 tick = 3; } map<string, Price> price_by_day = 4; message Price {} }',
   ).messageType;

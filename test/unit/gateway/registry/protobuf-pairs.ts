@@ -26,7 +26,7 @@ interface File {
   imported: string[];
 }
 
-/** A .proto text with that of `shared.proto`, which it imports. */
+/** A .proto source, together with the `shared.proto` that it imports. */
 export interface Sample {
   readonly schema: string;
   readonly references: Readonly<Record<string, string>>;

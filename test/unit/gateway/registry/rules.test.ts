@@ -35,7 +35,7 @@ test('a serializer that sends only the text gets the version with the rules', as
   assert.equal(await registry.find('people', content, false, 'without'), first);
 });
 
-test('a new version keeps metadata and rules unless it brings its own', async () => {
+test('a new version inherits metadata and rules unless it specifies its own', async () => {
   await register({ schema: person('ssn'), metadata, ruleSet });
   const second = await register({ schema: person('ssn', 'name') });
   assert.deepEqual([second.version, second.metadata, second.ruleSet], [2, metadata, ruleSet]);
@@ -73,7 +73,7 @@ test('settings of a subject add metadata and rules to new versions', async () =>
   assert.equal(await register({ schema: person('ssn') }), second);
 });
 
-test('a subject with settings of its own does not get the global additions', async () => {
+test('a subject with its own settings does not inherit the global metadata and rules', async () => {
   await configure({ defaultRuleSet: ruleSet, normalize: true }, '');
   assert.deepEqual((await register({ schema: person('ssn') }, 'a')).ruleSet, ruleSet);
   await configure({ compatibilityLevel: 'NONE' }, 'b');
@@ -108,7 +108,7 @@ test('an import stores schemas as they are sent', async () => {
   assert.deepEqual([imported.version, imported.id, imported.metadata, imported.ruleSet], [5, 7, undefined, undefined]);
 });
 
-test('settings that an older release stored with wrong types are named when they are needed', async () => {
+test('wrongly typed settings from an older release are reported when they are used', async () => {
   await configure({ overrideRuleSet: 5 });
   await assert.rejects(register({ schema: person('ssn') }), {
     status: 422,

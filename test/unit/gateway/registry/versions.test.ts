@@ -1,4 +1,4 @@
-/** Versions of subjects: their numbers, how they are deleted, and what responses say about them. */
+/** Tests the numbering, deletion and description of subject versions. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { registryOverHttp } from './memory-registry.ts';
@@ -14,7 +14,7 @@ const schema = '{"type":"record","name":"R","fields":[{"name":"f","type":"string
 
 test('a request can specify its version number, which is recorded in the metadata', async () => {
   const noted = (version: string) => ({ schema, metadata: { properties: { 'confluent:version': version } } });
-  // In this order, each with the id that it gets. -1 stands for the newest version or the next one.
+  // The requests in order, each with its expected ID. A version of -1 means the latest or the next one.
   const requests: [object, number][] = [
     [{ schema }, 1],
     [{ schema, version: -1 }, 1],
@@ -56,7 +56,7 @@ test("a subject's settings are kept until its last version is permanently delete
   }
 });
 
-test('an import keeps numbers and ids, and changes no schema that has the id already', async () => {
+test('an import preserves versions and IDs, and never overwrites a schema with the same ID', async () => {
   await ask('PUT', '/mode', { mode: 'IMPORT' });
   const first = { schema, id: 7, version: 3 };
   assert.equal(await codeOf('POST', '/subjects/s/versions', { schema }), 42205);
@@ -123,7 +123,7 @@ test('empty metadata matches a version whose metadata holds only its version num
   assert.deepEqual(await ask('GET', '/subjects/s/versions'), [1]);
 });
 
-test('an import may give other metadata to the id of a deleted schema, but not another text', async () => {
+test("an import may reuse a deleted schema's ID with different metadata, but not with a different schema", async () => {
   for (const subject of ['s', 't']) await register({ schema }, subject);
   await ask('DELETE', '/subjects/s');
   await ask('PUT', '/mode?force=true', { mode: 'IMPORT' });

@@ -7,7 +7,7 @@ import { object, text } from '../../../../gateway/http/shapes.ts';
 import { bytesOfBase64 } from '../../../../gateway/rest/embedded.ts';
 import { errorOf, errorOfV3 } from '../../../../gateway/rest/errors.ts';
 
-test('errors of the cluster have the codes of the REST proxy', () => {
+test("cluster errors map to the REST proxy's error codes", () => {
   const codeOf = (code: number) => errorOf(new KafkaError(code, 'a topic'))?.code;
   assert.equal(codeOf(errorCode.MESSAGE_TOO_LARGE), 413);
   assert.equal(codeOf(errorCode.THROTTLING_QUOTA_EXCEEDED), 42901);

@@ -22,7 +22,7 @@ function workOf(count: number) {
   return { items: items(), begin, begun, isRead: () => isRead };
 }
 
-/** Long enough for everything that needs no response. */
+/** Waits for all work that does not depend on a response. */
 async function rest(): Promise<void> {
   for (let index = 0; index < 20; index++) await turn();
 }

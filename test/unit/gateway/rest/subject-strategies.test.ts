@@ -4,7 +4,7 @@ import { subjectBy } from '../../../../gateway/rest/v3/subject-strategies.ts';
 
 const of = { topic: 'orders', part: 'value' } as const;
 
-test('a subject is named by the topic, by the type of the record, or by both', () => {
+test('a subject is named after the topic, the record type, or both', () => {
   const avro = JSON.stringify({ type: 'record', name: 'Order', namespace: 'shop', fields: [] });
   assert.equal(subjectBy('TOPIC_NAME', of, undefined, 'AVRO'), 'orders-value');
   assert.equal(subjectBy('RECORD_NAME', of, avro, 'AVRO'), 'shop.Order');

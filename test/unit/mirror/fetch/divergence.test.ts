@@ -6,7 +6,7 @@ import { commonEnd, differAt } from '../../../../mirror/fetch/divergence.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
-/** A log is the epoch of each record. */
+/** A log is modelled as the list of its records' leader epochs. */
 function epochsOf(log: readonly number[]): LeaderEpochs {
   const epochs = new LeaderEpochs();
   for (const [offset, epoch] of log.entries()) epochs.assign(epoch, offset);
@@ -41,7 +41,7 @@ test('the common end is the length of the common prefix, after any series of unc
   assert.ok(deepest > 2, 'no history needed several requests');
 });
 
-test('batches differ by their checksum, but in a compacted topic only by what compaction keeps', () => {
+test('batches are compared by checksum, or in a compacted topic by the fields that compaction preserves', () => {
   const batch = (baseOffset: number, value: string, producerId = -1n) =>
     new BatchBuilder({ baseOffset, producerId }).append(1, null, Buffer.from(value)).build(checksum);
   const own = batch(5, 'a');

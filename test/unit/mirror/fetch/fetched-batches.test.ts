@@ -28,7 +28,7 @@ test('missing offsets before and between batches are gaps', async () => {
   assert.partialDeepStrictEqual(old, { nextOffset: 20, hasGaps: false });
 });
 
-test('no change of bytes in a response makes its reader throw, or pass the high watermark', async () => {
+test('a corrupt response never makes the reader throw or read past the high watermark', async () => {
   const whole = Buffer.concat([...(await oldRecords(1, 0, 4)), ...[4, 6, 8].map(batch)]);
   const random = new SeededRandom(54);
   for (let round = 0; round < 20_000; round++) {

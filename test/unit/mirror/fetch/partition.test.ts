@@ -90,7 +90,7 @@ test('neither a timestamp in the future nor a raised retention hides missed tomb
   assert.deepEqual([afterPause(1.5 * hourMs), afterPause(3 * hourMs)], [false, true]);
 });
 
-test('illegal transitions are asserted', () => {
+test('illegal transitions fail an assertion', () => {
   const partition = partitionOf();
   partition.aligned();
   assert.throws(() => partition.aligned(), /from MIRRORING to MIRRORING/);

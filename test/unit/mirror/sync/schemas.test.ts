@@ -107,7 +107,7 @@ test('known versions are not read again, unless the subject was deleted and regi
   assert.deepEqual(await read(), ['22 false', '21 true']);
 });
 
-test('a registry is read over TLS with a password, and its faults are clear errors without secrets', async (t) => {
+test('a registry is read over TLS with a password, and failures give clear errors without secrets', async (t) => {
   const certificates = new TrialCertificates();
   const { key, chain } = certificates.material('registry', ['127.0.0.1']);
   let throttledCount = 0;

@@ -48,7 +48,7 @@ test('topic and broker configs are copied, but defaults only for retention', () 
   );
 });
 
-test('some configs are never copied, and those of delayed topics always', () => {
+test('some configs are never copied, and delayed delivery configs always are', () => {
   const never = [
     'unclean.leader.election.enable',
     'leader.replication.throttled.replicas',
@@ -150,7 +150,7 @@ test('canary topics need a pattern that begins with __, unless an earlier releas
   assert.deepEqual(selected(['.*']), ['a', '__canary', '__own']);
 });
 
-test("the timestamp limits and the segment time are the source's, whatever its release", () => {
+test('the timestamp limits and the segment time are copied from a source of any release', () => {
   const [after, before, both] = ['after', 'before', 'difference'].map((word) => `message.timestamp.${word}.max.ms`);
   const none = '9223372036854775807';
   const copied = (defaults: Record<string, string>, own = {}) =>

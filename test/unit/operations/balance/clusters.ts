@@ -1,4 +1,4 @@
-/** Clusters for the planner: written out, or drawn from a seed. */
+/** Clusters for the planner's tests, either explicit or generated from a seed. */
 import type {
   BalancedBroker,
   BalanceGoals,

@@ -21,7 +21,7 @@ const three = [1, 2, 3].map((id) => broker(id));
 /** Spreads replicas evenly over brokers 1 to 3. */
 const ring = (at: number, factor: number): number[] => times(factor, (more) => ((at + more) % 3) + 1);
 
-test('leaders are evened out without copying anything', () => {
+test('leaders are balanced without moving data', () => {
   const { moves, brokers } = plan({
     brokers: three,
     partitions: times(6, (at) => partition(at, [1, 2, 3], { sizeBytes: 1e9 })),
@@ -105,7 +105,7 @@ test('two replicas in one rack are separated', () => {
   ]);
 });
 
-test('a cordoned broker gets nothing, and keeps what it has', () => {
+test('a cordoned broker gets no new replicas, and keeps its existing ones', () => {
   const brokers = [broker(1), broker(2, { isCordoned: true }), broker(3, { isCordoned: true }), broker(4)];
   const found = plan({ brokers, partitions: times(20, (at) => partition(at, [1 + (at % 2)])) });
   assert.deepEqual(

@@ -18,7 +18,7 @@ const cluster: WeighedCluster = {
 };
 const to = (partition: number, ...replicas: number[]): RequestedReplicas => ({ topic: 't', partition, replicas });
 
-test('a requested reassignment that would do harm is refused with its reason', () => {
+test('an unsafe reassignment request is rejected with the reason', () => {
   const cases: [RequestedReplicas[], RegExp][] = [
     [[to(9, 1, 3)], /no such partition/],
     [[to(0, 1, 3), to(0, 2, 1)], /it is listed twice/],

@@ -42,7 +42,7 @@ function assertTidy(cluster: SimulatedCluster, about = ''): void {
   assert.deepEqual([cluster.rate, cluster.throttledNames.size, cluster.moving.size], [Infinity, 0, 0], about);
 }
 
-test('a run takes as long as its plan says, also while producers write more than the throttle', async () => {
+test('a run takes the planned time, even while producers write faster than the throttle', async () => {
   const cluster = lopsided(2e7);
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
@@ -140,7 +140,7 @@ test('a partition that is deleted after the plan was made is left out', async ()
   assert.ok(lines.includes('t-2 is left out: it was changed or deleted after the plan was made.'));
 });
 
-test('runs that are interrupted, killed and lose brokers end in balance, with a leaving broker empty', async () => {
+test('despite interruptions, kills and broker losses, runs balance the cluster and drain a leaving broker', async () => {
   const ends = new Set<string>();
   for (let seed = 1; seed <= byLength(6, 60); seed++) {
     const random = new SeededRandom(seed);
@@ -175,7 +175,7 @@ test('runs that are interrupted, killed and lose brokers end in balance, with a 
       partitions.every(({ replicas }) => !replicas.includes(leaving[0])),
       `seed ${seed}`,
     );
-    // The tolerance, and a little for the noise.
+    // Allow the tolerance, plus a margin for noise.
     assert.ok(worstDistance({ brokers: brokers.slice(leaving.length), partitions }) < 0.14, `seed ${seed}`);
   }
   assert.ok(ends.isSupersetOf(new Set(['interrupted', 'is down', 'may still be set'])));

@@ -1,4 +1,4 @@
-/** A cluster in memory, on a clock that only `sleep` moves. Reassignments follow the rules of the real controller. */
+/** An in-memory cluster whose clock only advances in `sleep`. Reassignments follow the real controller's rules. */
 import assert from 'node:assert/strict';
 import { completedReassignment, planReassignment } from '#engine/controller/reassignment.ts';
 import { partitionName } from '../../../../client/ask-leaders.ts';
@@ -16,7 +16,7 @@ import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { fraction } from './clusters.ts';
 
 interface Copying extends OngoingReassignment {
-  /** By new replica. */
+  /** The bytes that each new replica has yet to copy. */
   readonly lackingBytes: Map<number, number>;
 }
 
@@ -29,12 +29,12 @@ export class SimulatedCluster implements ReassignableCluster {
   readonly finished: string[] = [];
   throttledNames = new Set<string>();
   rate = Infinity;
-  /** What a broker can copy in a second. */
+  /** Each broker's replication bandwidth. */
   networkBytesPerSecond = Infinity;
   /** The maximum relative error of each measurement. */
   noise = 0;
   responseTimeMs: () => number = () => 1;
-  /** No call arrives, as if the command's process had died or could not reach the cluster. */
+  /** Fails all calls, as if the command's process had died or could not reach the cluster. */
   isCutOff = false;
   private readonly brokers: WeighedCluster['brokers'];
   private readonly random: SeededRandom;
@@ -98,7 +98,7 @@ export class SimulatedCluster implements ReassignableCluster {
     for (const { happen } of due) happen();
   }
 
-  /** Copies share the rate of the broker that sends and of the one that receives, less what producers write. */
+  /** Transfers share the sending and receiving brokers' rates, minus the producers' traffic. */
   private copy(seconds: number): void {
     const flows = [...this.moving].flatMap(([name, { lackingBytes }]) => {
       const of = this.partitions.get(name)!;

@@ -11,7 +11,7 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 class World {
   nowMs = 1;
-  /** Reads still work, as at a broker whose controller is down. */
+  /** Without a quorum, reads still work, as they do on a broker whose controller is down. */
   hasQuorum = true;
   isFaulty = false;
   /** The end of each command's pause. */

@@ -18,7 +18,7 @@ async function differenceOf(source: readonly ReadRecord[], local: readonly ReadR
   return difference && `${difference.offset}: ${difference.what}`;
 }
 
-test('the first difference is named by its offset and its kind', async () => {
+test('the first difference is reported with its offset and kind', async () => {
   const [a, b, c] = [record(0, 'a', ''), record(1, 'b', ''), record(2, 'c', '')];
   const changes = {
     keys: { key: null },

@@ -78,7 +78,7 @@ test('a delay keeps the order, and a reset ends the connection', async (t) => {
   await until(() => client.destroyed && server.destroyed, 'both ends see it');
 });
 
-test('a large transfer passes a link that is slowed and blocked again and again', async (t) => {
+test('a large transfer completes over a link that is repeatedly delayed and blocked', async (t) => {
   const { network, client, server } = await connected(t);
   let received = 0;
   server.on('data', (chunk) => {

@@ -13,7 +13,7 @@ function parse(text: string): Schema {
   return schema;
 }
 
-test('a schema is read as its README says', () => {
+test('a schema is parsed as its README specifies', () => {
   const { apis, messages } = parse(`# comment
 api 5 Some # behind it
   listeners broker

@@ -44,7 +44,7 @@ function values(batch: Uint8Array): string[] {
   return found;
 }
 
-test('a large compressed batch is checked, and left as it is', async () => {
+test('a large compressed batch is validated and left unchanged', async () => {
   const config = validationConfig();
   for (const codec of codecs.slice(1)) {
     const batch = await builderWith(plainRecords(2000)).buildCompressed(checksum, compression, codec);
@@ -58,7 +58,7 @@ test('a large compressed batch is checked, and left as it is', async () => {
   }
 });
 
-test('a large compressed batch with a bad record is rejected, with the errors of records', async () => {
+test('a large compressed batch with an invalid record is rejected with record errors', async () => {
   const records = plainRecords(2000).map((record, index) => (index === 1234 ? { ...record, key: null } : record));
   const batch = await builderWith(records).buildCompressed(checksum, compression, compressionCodec.zstd);
   const completed = await deep({ batch, config: validationConfig({ isCompacted: true }), nowMs });
@@ -89,7 +89,7 @@ test('batches are recompressed from every codec to every other', async () => {
   }
 });
 
-test('a recompressed batch must still fit', async () => {
+test('a recompressed batch must still be within the size limit', async () => {
   const batch = await builderWith(plainRecords(300)).buildCompressed(checksum, compression, compressionCodec.gzip);
   const tight = validationConfig({ targetCodec: compressionCodec.none, maxMessageBytes: 20_000 });
   assert.equal((await deep({ batch, config: tight, nowMs })).errorCode, errorCode.MESSAGE_TOO_LARGE);

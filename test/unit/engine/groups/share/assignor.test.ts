@@ -79,7 +79,7 @@ test('a new member takes partitions from others, which get no new ones', () => {
   assert.equal(after.get('m3')!.get('a')!.length, 2);
 });
 
-test('a thousand members share one partition, or a hundred thousand', () => {
+test('a thousand members can share one partition or 100,000 partitions', () => {
   const subscriptions = new Map(allPartitions(1000).map((number) => [`m${number}`, ['a']]));
   for (const [count, load] of [
     [1, 1],

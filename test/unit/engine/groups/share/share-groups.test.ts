@@ -1,4 +1,4 @@
-/** What the comparison with Apache Kafka cannot show: time, failures, and requests that overtake each other. */
+/** Covers what the comparison with Apache Kafka cannot: timing, failures and reordered requests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ServedShareGroup } from '#engine/groups/share/served-share-group.ts';
@@ -138,7 +138,7 @@ test('a topic that was deleted while the group had no coordinator is forgotten',
   assert.equal(host.served!.group.head.partitions.initialized.size, 0);
 });
 
-/** Members and an administrator, with appends and jobs that fail or come late, and changes of the coordinator. */
+/** Performs a random step: a member or admin request, a failed or late append or job, or a coordinator change. */
 function disturb(host: ShareHost, random: SeededRandom): void {
   const [member, topic] = [`m${random.below(3)}`, random.oneIn(2) ? 'a' : 'b'];
   const epoch = host.served?.group.members.get(member)?.epoch ?? 1;

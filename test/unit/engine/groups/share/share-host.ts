@@ -21,7 +21,9 @@ const config = {
 
 type Append = Extract<GroupEffect, { kind: 'append' }>;
 
-/** A group machine with the share group `g`, a log, and share coordinators. The test decides when their work ends. */
+/**
+ * A group state machine with share group `g`, a log and share coordinators. The test controls when they complete work.
+ */
 export class ShareHost {
   readonly topics = new MadeTopics();
   readonly own = new Map([['share.assignment.interval.ms', '0']]);
@@ -39,7 +41,7 @@ export class ShareHost {
     return this.machine.batched.get('g') as ServedShareGroup | undefined;
   }
 
-  /** A machine that has read the log. */
+  /** Loads a new state machine from the log. */
   load(): GroupMachine {
     const machine = new GroupMachine({
       logger: new MemoryLogger(),
@@ -99,7 +101,7 @@ export class ShareHost {
     this.take();
   }
 
-  /** `codeOf`: the error for a partition, or 0. */
+  /** `codeOf` returns a partition's error code, or 0. */
   endJob(codeOf: (partition: number) => number = () => 0): void {
     const job = this.jobs.shift()!;
     const failures = new Map<string, Map<number, StateOutcome>>();

@@ -1,4 +1,7 @@
-/** What depends on time, limits or restarts. Responses and records are compared with Apache Kafka's in test/clients. */
+/**
+ * Tests behaviour that depends on time, limits or restarts. test/clients compares responses and records with Apache
+ * Kafka.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { streamsLimits } from '#engine/groups/streams/limits.ts';
@@ -50,7 +53,7 @@ test('a member is removed when its session expires, or when it does not revoke t
   }
 });
 
-test('a static member that joins again under its own id gets its tasks, and another one with its instance id is refused', () => {
+test('a static member that rejoins with its member ID gets its tasks, and another member with its instance ID is rejected', () => {
   const world = new StreamsWorld();
   const join = (name: string) => world.call(world.heartbeatOf(world.thread(name, 'i').heartbeat())).response;
   const [first, again] = [join('a'), join('a')];
@@ -131,7 +134,7 @@ test('oversized or invalid topologies are rejected without creating a group', ()
   assert.deepEqual([world.machine.batched.size, world.machine.usage.bytes], [0, 0]);
 });
 
-test('one member at a time is asked for a description, which outlives the coordinator', () => {
+test('only one member at a time is asked for the topology description, which survives a coordinator change', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];
   const isAsked = (thread = a) => world.beat(thread).topologyDescriptionRequired;

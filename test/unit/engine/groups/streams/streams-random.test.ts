@@ -144,7 +144,7 @@ class Run {
 
 const first = Number(process.env.MILLRACE_SEED ?? 1);
 
-test(`no task runs twice, and all run in the end, MILLRACE_SEED=${first}`, () => {
+test(`no task runs twice, and every task eventually runs, MILLRACE_SEED=${first}`, () => {
   let warmUps = 0;
   for (let seed = first; seed < first + byLength(8, 1000); seed++) {
     const run = new Run(seed);

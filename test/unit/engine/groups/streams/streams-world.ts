@@ -21,7 +21,7 @@ interface Codec<Given, Whole> {
   decode(reader: Reader, version: number): Whole;
 }
 
-/** A request with all of its fields. */
+/** Fills in a request's default fields. */
 export function whole<Given, Whole>(codec: Codec<Given, Whole>, request: NoInfer<Given>, version: number): Whole {
   const writer = new Writer();
   codec.encode(writer, request, version);
@@ -60,7 +60,7 @@ export class StreamsWorld {
   ]);
   /** Subtopology 0 has a store, and 1 has none. */
   topology = { subtopologies: [reading('0', ['in'], 'changes'), reading('1', ['other'])] };
-  /** Appends and work for other threads, while `isHolding`. */
+  /** The appends and background jobs that are held back while `isHolding` is set. */
   readonly held: Exclude<GroupEffect, { kind: 'response' }>[] = [];
   isHolding = false;
   machine: GroupMachine;
@@ -78,7 +78,7 @@ export class StreamsWorld {
     return { monotonicMs: this.nowMs, wallMs: 1_000_000 + this.nowMs };
   }
 
-  /** Another coordinator reads the log. Appends under way are lost. */
+  /** Fails over to a new coordinator, which loads the log. In-flight appends are lost. */
   restart(isCompacted = false): void {
     this.machine.unload(this.now);
     this.settle();
@@ -148,7 +148,7 @@ export class StreamsWorld {
     this.settle();
   }
 
-  /** For a call that completes at once. */
+  /** Returns the response to a call that completes immediately. */
   call<C extends GroupCall>(call: C): GroupReplies[C['api']] {
     let response: GroupReplies[C['api']] | undefined;
     this.send(call, (reply) => (response = reply));
@@ -161,7 +161,7 @@ export class StreamsWorld {
     return { api: 'streamsHeartbeat', request: whole(beatCodec, request, version), caller } as const;
   }
 
-  /** The first letter of the id names the process. */
+  /** The first letter of the member ID identifies the process. */
   thread(memberId: string, instanceId: string | null = null): StreamsThread {
     return new StreamsThread(
       { groupId: 'g', memberId, instanceId },
@@ -177,7 +177,7 @@ export class StreamsWorld {
     return response;
   }
 
-  /** Enough heartbeats for tasks to change hands. */
+  /** Sends enough heartbeats for tasks to be reassigned. */
   rounds(...threads: StreamsThread[]): void {
     for (let round = 0; round < 5; round++)
       for (const thread of threads) assert.equal(this.beat(thread).errorCode, undefined);
@@ -204,7 +204,7 @@ export function lagging(lag: number, ...tasks: StreamsTask[]): Beat {
   return { taskOffsets: at(1_000_000n - BigInt(lag)), taskEndOffsets: at(1_000_000n) };
 }
 
-/** `0_0 0_1 standby:0_2` */
+/** Formats a thread's tasks, as in `0_0 0_1 standby:0_2`. */
 export function shown({ tasks }: StreamsThread): string {
   return Array.from(tasks, ([task, role]) => (role === 'active' ? task : `${role}:${task}`))
     .sort()

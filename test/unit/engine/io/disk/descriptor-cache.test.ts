@@ -68,7 +68,7 @@ it('exceeds the budget rather than closing a descriptor in use', () => {
   assert.equal(cache.openCount, 1);
 });
 
-it('keeps count under random operations', () => {
+it('tracks the descriptor count correctly under random operations', () => {
   const random = new SeededRandom(11);
   const { cache, open } = trial(10);
   let files: RealFile[] = [];

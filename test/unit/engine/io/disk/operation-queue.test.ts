@@ -49,7 +49,7 @@ it('alternates between lanes, and keeps a slot free of removals', () => {
   assert.equal(trial.started.at(-1), 'x2');
 });
 
-it('keeps a slot free of syncs and removals, which take long', () => {
+it('keeps one slot free of slow operations, namely syncs and removals', () => {
   const trial = new Trial(3);
   for (const name of ['s1', 's2', 's3']) trial.submit(lane.sync, name);
   trial.submit(lane.removal, 'x1');

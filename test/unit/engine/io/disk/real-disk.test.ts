@@ -24,7 +24,7 @@ import { realDisk } from '../../../../support/worlds/real-disk.ts';
 const code = (expected: string) => (error: unknown) => (error as { code?: string }).code === expected;
 const isLinux = process.platform === 'linux';
 
-/** Whether a write is done when its call returns. */
+/** Whether a write completes synchronously. */
 function writesAtOnce(calls: DiskCalls, file: DiskFile): Promise<boolean> {
   return new Promise((resolve, reject) => {
     let returned = false;
@@ -191,7 +191,7 @@ describe('a directory that stalls', { skip: !isLinux }, () => {
     const stalledRoot = tempDirFor(t);
     const fifo = join(stalledRoot, 'fifo');
     execFileSync('mkfifo', [fifo]);
-    // The pool of this process has Node's four threads.
+    // This process has Node's default pool of four threads.
     const stalled = new DiskCalls(realDisk(stalledRoot, { operationsInFlight: 3 }));
     const healthy = new DiskCalls(realDisk(tempDirFor(t)));
     let stalledDone = 0;

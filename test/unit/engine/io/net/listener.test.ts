@@ -28,7 +28,7 @@ interface Pair {
 async function started(t: TestContext, options: Partial<ListenOptions> = {}): Promise<Listener> {
   const listener = await listen({
     host,
-    // No other socket can take it while the listener is paused.
+    // Use a port that no other socket can take while the listener is paused.
     port: await freePort(),
     accept: () => null,
     failed: (error) => assert.fail(error),
@@ -93,7 +93,7 @@ describe('transport', () => {
     assert.deepEqual([server.remoteAddress, server.localAddress], [host, host]);
   });
 
-  it('reports when nothing arrived in the buffer that it requested', async (t) => {
+  it('reports when a read into the requested buffer returned no data', async (t) => {
     const { server, serverEvents, client } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
     // A read that fills the buffer means that more data may follow.

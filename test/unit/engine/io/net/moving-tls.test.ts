@@ -88,7 +88,7 @@ test('TLS state is freed with the thread that offered it, and its connection is 
   await closed;
 });
 
-test('discarded TLS state is gone', { skip }, async (t) => {
+test('discarded TLS state cannot be used again', { skip }, async (t) => {
   const { offer } = await offered(t);
   tlsOffers.discard(offer);
   assert.equal(tlsOffers.hold(offer), false);

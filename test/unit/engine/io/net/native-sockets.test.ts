@@ -54,7 +54,7 @@ test('a resumed connection receives everything that was sent during the pause', 
   await events.until(() => events.hasEnded);
 });
 
-test('a thread that sleeps is woken through its token each time, and takes its turn at once', { skip }, async (t) => {
+test('a sleeping thread is always woken through its token, and runs a turn immediately', { skip }, async (t) => {
   // A wait for the doorbell does not keep the event loop alive.
   const keepAlive = setInterval(() => {}, 1000);
   t.after(() => clearInterval(keepAlive));

@@ -200,7 +200,7 @@ describe('TLS', () => {
     ]);
   });
 
-  it('limits the time of a handshake, and not that of a connection', async (t) => {
+  it('applies the timeout to the handshake, but not to the established connection', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { listener, accepted, refused } = await served(t);
     const client = await connected(t, listener.port, certificates.material(null));

@@ -17,7 +17,7 @@ for (const clientCertificates of ['none', 'required'] as const) {
       for (let at = 1; at < steps.length; at++) await assert.doesNotReject(checkMutualTrust(steps[at - 1], steps[at]));
     });
 
-    test(`stores that leave out a step are refused (${terms})`, async () => {
+    test(`a CA rotation that skips a step is rejected (${terms})`, async () => {
       const error = { name: 'KeyStoreError', message: /could not connect \([A-Z_]+\): first add the new authority/ };
       await assert.rejects(checkMutualTrust(of(old), of(next, both)), error);
       await assert.rejects(checkMutualTrust(of(old, both), of(next)), error);

@@ -177,7 +177,7 @@ class Life {
     this.#log = await openTestLog(this.#disk, this.#fixture, choices);
   }
 
-  /** A new leader epoch begins: undecided transactions are aborted. */
+  /** Begins a new leader epoch, and aborts the open transactions. */
   async #settle(): Promise<void> {
     const log = this.#log;
     this.#epoch += 1;
@@ -188,7 +188,7 @@ class Life {
     await completed((done) => log.submit(done));
   }
 
-  /** A consumer that reads the log from its start has the newest value of each key, and none that was deleted. */
+  /** Checks that a consumer of the whole log gets the latest value of each key, and no deleted key. */
   async #check(): Promise<void> {
     const log = this.#log;
     const batches = await this.#readAll();
@@ -209,7 +209,7 @@ class Life {
     }
   }
 
-  /** A read_committed consumer that follows the reported aborted transactions finds the same records. */
+  /** Checks that a read_committed consumer gets the same records by using the reported aborted transactions. */
   async #checkCommitted(): Promise<void> {
     const { logStartOffset, lastStableOffset } = this.#log;
     const coming = await promised<AbortedTransaction[]>((done) =>

@@ -14,7 +14,7 @@ function hexOf(hash: KeyHash): string {
 test('keys are hashed with SipHash-2-4-128', () => {
   const hash = new KeyHash(hashKey);
   const input = Uint8Array.from({ length: 64 }, (_, index) => index);
-  // From the vectors of the reference implementation: the first bytes of 0, 1, 2, …
+  // Test vectors from the reference implementation. Each input is a prefix of the bytes 0, 1, 2, …
   const expected: readonly (readonly [number, string])[] = [
     [0, 'a3817f04ba25a8e66df67214c7550293'],
     [1, 'da87c1d86b99af44347659119b22fc45'],

@@ -192,7 +192,7 @@ test('truncation below the cleaned offset lowers it', async () => {
   assert.ok(log.cleanedOffset <= 20);
 });
 
-test('segments that retention deletes meanwhile are left out', async () => {
+test('segments that retention deletes during a cleaning are skipped', async () => {
   const { disk, fixture, log } = await filled({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const verdicts: string[] = [];
@@ -216,7 +216,7 @@ test('segments that retention deletes meanwhile are left out', async () => {
   assert.deepEqual(strays(disk), []);
 });
 
-test('segments that were to be merged with one that retention deleted meanwhile are cleaned the next time', async () => {
+test('if retention deletes one segment of a merge, the others are cleaned in the next pass', async () => {
   const { disk, fixture, log } = await filled({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const beforeReplace = async (): Promise<void> => {

@@ -85,7 +85,7 @@ test('invalid time headers and delays beyond the limit are rejected with record 
   assert.equal((await accept(delayedBatch(records, nowMs), { delays: undefined })).replacement, null);
 });
 
-test('no producer can set the marks itself, and a batch that inflates beyond a segment is refused', async () => {
+test('producers cannot set the delay marks, and a batch that decompresses to more than a segment is rejected', async () => {
   for (const marks of [batchAttributes.hides, batchAttributes.settles]) {
     const forged = delayedBatch([{ value: 'a' }], nowMs, { marks });
     assert.equal((await accept(forged, { delays: undefined })).errorCode, errorCode.INVALID_RECORD);

@@ -33,7 +33,7 @@ const configs: Readonly<Record<HostileTopic, ValidationConfig>> = {
 
 const out = new ValidationResult();
 
-/** All steps of a produce; returns the bytes to append. */
+/** Runs all validation steps of a produce, and returns the bytes to append. */
 async function validate(bytes: Uint8Array, topic: HostileTopic, nowMs: number): Promise<Uint8Array> {
   const config = configs[topic];
   // As in an arena, other data follows the batch.
@@ -122,7 +122,9 @@ function storedBatch(logDirectory: string, topic: string, baseOffset: number): U
   return batch;
 }
 
-/** The batch in hex; recompressed bytes depend on the compressor, so those are compared inflated. */
+/**
+ * Returns the batch in hex. Recompressed batches are decompressed first, because their bytes depend on the compressor.
+ */
 function comparable(batch: Uint8Array): string {
   const codec = view.batchCodec(batch, 0) as CompressionCodec;
   if (codec === compressionCodec.none) return Buffer.from(batch).toString('hex');

@@ -129,7 +129,7 @@ describe('timestamps', () => {
   });
 });
 
-describe('compressed', () => {
+describe('compressed batches', () => {
   for (const codec of codecs) {
     test(`codec ${codec}: small batches are validated inline, and large ones are deferred`, async () => {
       const small = await builderWith(plainRecords(50)).buildCompressed(checksum, compression, codec);

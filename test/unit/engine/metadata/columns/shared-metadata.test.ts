@@ -54,7 +54,7 @@ function pair() {
   };
 }
 
-/** As a worker gets it: buffers shared, everything else copied. */
+/** Clones as for a worker thread: buffers are shared, and everything else is copied. */
 function structuredCloneShared(writer: SharedMetadataWriter) {
   return structuredClone(writer.describe());
 }

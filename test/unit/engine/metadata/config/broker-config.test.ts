@@ -44,7 +44,7 @@ function outcome(pairs: string): string {
 
 const golden = readGolden(goldenFiles.offline).filter((line) => Array.isArray(line)) as [string, string][];
 
-test('the configurations that are accepted or rejected, and the error messages, are those of Apache Kafka', async (t) => {
+test('configurations are accepted and rejected as in Apache Kafka, with the same error messages', async (t) => {
   assert.ok(golden.length > 140);
   for (const [command, theirs] of golden) {
     const pairs = command.slice('server|'.length);
@@ -64,7 +64,7 @@ test('a start without a configuration file has no warnings', () => {
   assert.deepEqual(brokerConfigWarnings(parseBrokerConfig(builtInProperties())), []);
 });
 
-test('a start with a configuration file of this repository has no warnings about its keys', () => {
+test('the config files in this repository cause no warnings about their keys', () => {
   const directory = join(import.meta.dirname, '../../../../../config');
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.properties'),
@@ -129,7 +129,7 @@ test('the shard limit is cores minus one, or num.io.threads, capped at the core 
   assert.deepEqual(counts('num.io.threads=8 ; millrace.shards.max=4'), [4, 4, 4]);
 });
 
-test('millrace.cores replaces the cores of the host, and little memory allows fewer shards', () => {
+test("millrace.cores overrides the host's core count, and low memory reduces the shard count", () => {
   const count = (pairs: string, memoryMb: number) =>
     shardCount(parseBrokerConfig(withPairs(pairs)), 2, memoryMb * 2 ** 20);
   assert.deepEqual(

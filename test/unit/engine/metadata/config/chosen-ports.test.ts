@@ -38,7 +38,7 @@ test("an advertised port of 0 becomes the listener's port, even if that is fixed
   assert.deepEqual(portsOf(config.advertisedBrokerListeners), [9192]);
 });
 
-test('this node is a voter with the port of its controller; other voters keep theirs', () => {
+test("this node's voter entry gets its controller port, and other voters keep their ports", () => {
   const config = configWith({
     listeners: 'PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0',
     'controller.quorum.voters': '1@127.0.0.1:0,2@b.example:9093',

@@ -65,7 +65,7 @@ for (const [set, keys] of sets) {
   });
 }
 
-test('as many broker keys are described as by Apache Kafka', () => {
+test("the number of described broker keys matches Apache Kafka's", () => {
   assert.equal([...brokerKeys.values()].filter((key) => !key.internal).length, 350);
 });
 

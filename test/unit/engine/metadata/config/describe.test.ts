@@ -102,13 +102,13 @@ for (const [label, dynamic] of [
 ] as const) {
   const state = resolveBroker(fixed, dynamic);
   const isAltered = dynamic === altered;
-  test(`${label} broker: equal to Apache Kafka's response`, () => {
+  test(`${label} broker configs match Apache Kafka's response`, () => {
     compare(`${label}-broker`, describeBroker(state, all));
   });
-  test(`${label} values of all brokers: equal to Apache Kafka's response`, () => {
+  test(`${label} cluster-wide configs match Apache Kafka's response`, () => {
     compare(`${label}-broker-default`, describeBrokerDefault(state, all));
   });
-  test(`${label} topic: equal to Apache Kafka's response`, () => {
+  test(`${label} topic configs match Apache Kafka's response`, () => {
     const own = new Map<string, string>(
       isAltered
         ? [
@@ -120,7 +120,7 @@ for (const [label, dynamic] of [
     compare(`${label}-topic`, describeTopic(state, own, all));
     compare(`${label}-topic-o`, describeTopic(state, topicO, all));
   });
-  test(`${label} group and client metrics: equal to Apache Kafka's response`, () => {
+  test(`${label} group and client metrics configs match Apache Kafka's response`, () => {
     const group = new Map<string, string>(isAltered ? [['consumer.session.timeout.ms', '50000']] : []);
     compare(`${label}-group`, describeGroup(state, group, all));
     const metrics = new Map<string, string>(

@@ -13,7 +13,7 @@ import { unnamedKeys } from '#engine/metadata/config/effect.ts';
 import { groupSynonym, topicSynonyms } from '#engine/metadata/config/synonyms.ts';
 import { listFiles, readSource } from '../../../../../tools/source-files.ts';
 
-/** These files define, check or describe keys, or refuse what is not supported. They use no value. */
+/** These files only define, validate, describe or reject keys, and never use their values. */
 const withoutUse = [
   'engine/metadata/config/definitions/',
   'engine/metadata/config/broker-config-checks.ts',

@@ -115,7 +115,7 @@ test('an override is a key and a value', () => {
 });
 
 for (const name of ['server', 'broker', 'controller']) {
-  test(`config/${name}.properties starts`, () => {
+  test(`config/${name}.properties is a valid configuration`, () => {
     const bytes = readFileSync(join(import.meta.dirname, `../../../../../config/${name}.properties`));
     const config = parseBrokerConfig(parseProperties(decodeProperties(bytes)));
     assert.deepEqual(brokerConfigWarnings(config), []);

@@ -28,7 +28,7 @@ const cases: readonly [string, RegExp | null, string?][] = [
 ];
 
 for (const [after, error, before = 'retention.ms=1'] of cases) {
-  test(`${before} to ${after} is ${error === null ? 'accepted' : 'refused'}`, () => {
+  test(`a change from ${before} to ${after} is ${error === null ? 'accepted' : 'refused'}`, () => {
     assert.match(validateTopicConfigs(keysOf(after), values, keysOf(before)) ?? '', error ?? /^$/);
   });
 }

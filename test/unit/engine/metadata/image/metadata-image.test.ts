@@ -63,7 +63,7 @@ function operate(context: DecisionContext, kind: number, pick: number): readonly
 
 const codec = await loadMetadataRecordCodec();
 
-/** The record as it comes back from the log. */
+/** Round-trips the record through its log encoding. */
 function fromLog(record: MetadataRecord): MetadataRecord {
   const writer = new Writer();
   codec.encode(writer, record);

@@ -32,7 +32,7 @@ test('appended records are read back by the cursor', () => {
   );
 });
 
-test('the bytes are those that Apache Kafka writes', async (t) => {
+test("batches are byte-identical to Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const cases: { request: JavaRequest; ours: Uint8Array }[] = [];
   const add = (records: readonly SampleRecord[], options: Record<string, number | boolean> = {}) => {
@@ -56,7 +56,7 @@ test('the bytes are those that Apache Kafka writes', async (t) => {
   });
 });
 
-test('a transaction marker is the one that Apache Kafka writes', async (t) => {
+test("a transaction marker is byte-identical to Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const options = { baseOffset: 55, partitionLeaderEpoch: 4, producerEpoch: 6 };
   const requests = [true, false].map((commit) => {
@@ -82,7 +82,7 @@ test('a transaction marker is the one that Apache Kafka writes', async (t) => {
   });
 });
 
-test('a leader change is the one that Apache Kafka writes', async (t) => {
+test("a leader change record is byte-identical to Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
   const timestampMs = 1_700_000_000_000;
   const options = { baseOffset: 3, partitionLeaderEpoch: 8 };

@@ -38,7 +38,7 @@ test('computed varint sizes match the encoded sizes', () => {
   }
 });
 
-test('broken framing is a fault, not an exception', () => {
+test('invalid framing is reported without throwing', () => {
   const cursor = new RecordCursor();
   let faults = 0;
   for (const { name, bytes, ours } of recordCases(1_700_000_000_000)) {
@@ -52,7 +52,7 @@ test('broken framing is a fault, not an exception', () => {
   assert(faults > 10);
 });
 
-test('no change of bytes makes the cursor throw or read beyond the batch', () => {
+test('corrupt bytes never make the cursor throw or read beyond the batch', () => {
   const cursor = new RecordCursor();
   fc.assert(
     fc.property(sampleRecords, fc.nat(), fc.nat(255), (records, position, byte) => {

@@ -100,7 +100,7 @@ function clamp(value: bigint): number {
   return Number(value > limit ? limit : value < -limit ? -limit : value);
 }
 
-test('the view sees what was encoded', () => {
+test('the view returns what was encoded', () => {
   const view = new FetchRequestView();
   fc.assert(
     fc.property(request, version, (given, v) => {
@@ -336,7 +336,7 @@ test('file regions are at the right positions among the other parts', () => {
   assert.deepEqual(bytesOf(parts), fromMemory);
 });
 
-test('opening a request that is truncated or changed fails with a ProtocolError or not at all', () => {
+test('a truncated or mutated request either opens or throws a ProtocolError', () => {
   const view = new FetchRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),

@@ -206,7 +206,7 @@ test('the writer produces the same bytes as the generated encoder', () => {
   );
 });
 
-test('opening a request that is truncated or changed fails with a ProtocolError or not at all', () => {
+test('a truncated or mutated request either opens or throws a ProtocolError', () => {
   const view = new ProduceRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),

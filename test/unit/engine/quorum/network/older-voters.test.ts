@@ -54,7 +54,7 @@ class OlderVoters {
       const apiKeys = this.servesVote ? [{ apiKey: apiKey.Vote, minVersion: 0, maxVersion: 1 }] : [];
       encodeApiVersionsResponse(writer, { errorCode: 0, apiKeys }, version);
     } else {
-      // After the client's id and the header's tags.
+      // The body starts after the client ID and the header's tagged fields.
       const { topics } = decodeVoteRequest(new Reader(frame, 8 + 2 + frame.readInt16BE(8) + 1), version);
       const [{ topicName, partitions }] = topics as [(typeof topics)[0]];
       const epoch = partitions[0]!.replicaEpoch;
@@ -109,7 +109,7 @@ test('a voter is elected by voters without pre-vote support', async () => {
   assert.deepEqual(new Set(others.asked), new Set(['1 in epoch 1']));
 });
 
-test('a voter without pre-vote support grants none if it has since become unreachable, or does not vote at all', async () => {
+test('a voter without pre-vote support is not counted if it has become unreachable, or does not serve Vote', async () => {
   const others = new OlderVoters();
   const outcomes: string[] = [];
   const network = networkTo(others, new SteppedClock(), {

@@ -36,7 +36,7 @@ const epochs = [{ epoch: 0, startOffset: 0 }];
 
 export interface SegmentChoices {
   readonly aborted?: readonly AbortedTransaction[];
-  /** The offsets that it covers, if compaction has removed its first or last records. */
+  /** The segment's offset range, if compaction has removed its first or last records. */
   readonly covers?: readonly [first: number, last: number];
 }
 
@@ -70,7 +70,7 @@ export class TierStage {
     clock.advance(1);
   }
 
-  /** Returns the stored bytes of its log, which a test may damage. */
+  /** Returns the segment's stored log bytes, which a test may corrupt. */
   async addSegment(batches: readonly Uint8Array[], { aborted = [], covers }: SegmentChoices = {}): Promise<Uint8Array> {
     const [startOffset, endOffset] = covers ?? [batchBaseOffset(batches[0], 0), batchLastOffset(batches.at(-1)!, 0)];
     const [offsets, transactions] = [new OffsetIndex(startOffset), new TransactionIndex()];
@@ -118,7 +118,7 @@ export class TierStage {
     return { identity, log, waiters: new FetchWaiters(), isOnline: true, readError: () => 0 } as unknown as Partition;
   }
 
-  /** Lets time pass in steps, with all promises run in between. */
+  /** Advances time in steps, draining promises in between. */
   async pass(ms: number, stepMs = 1): Promise<void> {
     for (let left = ms; left > 0; left -= stepMs) {
       this.clock.advance(stepMs);
@@ -136,7 +136,7 @@ export class TierStage {
     return found as TierPage | number | null;
   }
 
-  /** The page, after a reader has taken all of it. */
+  /** Fetches a page, and consumes all of it. */
   async take(...[partition, ...rest]: Parameters<TierStage['fetch']>): Promise<TierPage> {
     const page = await this.fetch(partition, ...rest);
     if (page === null || typeof page === 'number') throw new Error(`no page at ${rest[0]}: ${page}`);

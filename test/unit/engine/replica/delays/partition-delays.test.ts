@@ -35,7 +35,7 @@ async function start(configs: Record<string, string> = {}, options: ReplicaClust
   const partition = (id = leader()) => cluster.nodes.get(id)!.partition(clusterTopic, 0);
   const send = async (records: readonly SampleRecord[], batch: BatchOptions = {}) =>
     (await cluster.produceAndWait(leader(), 0, delayedBatch(records, cluster.clock.wallMs(), batch)))!;
-  /** All that a consumer gets from a replica now. */
+  /** Reads everything that a consumer can currently fetch from a replica. */
   const read = async (id = leader()): Promise<SeenRecord[]> => {
     const seen: SeenRecord[] = [];
     for (let offset = partition(id).log.logStartOffset; offset < partition(id).log.highWatermark; ) {
@@ -222,7 +222,7 @@ test('after the config is removed, delayed records are still delivered once, eve
   assert.deepEqual(await values(), ['after']);
   cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
   cluster.publish();
-  // A follower hears of the high watermark with its next fetch response, up to half a second after the delivery.
+  // A follower learns the high watermark from its next fetch response, up to half a second after the delivery.
   await cluster.run(11_000, 50);
   for (const id of [1, 2]) assert.deepEqual(await values(id), ['after', 'before']);
 });

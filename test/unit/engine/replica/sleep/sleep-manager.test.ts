@@ -161,7 +161,7 @@ test('a replica that has lost its log does not join the ISR before it has the re
   assert.equal(logOf(cluster, 3).logEndOffset, 4);
 });
 
-test('records that only a lost leader had are truncated although the next leader sleeps without a log', async () => {
+test("a lost leader's unreplicated records are truncated, even if the next leader is asleep and has no log", async () => {
   const cluster = await start(shortIdle);
   cluster.network.cut('1', '2');
   cluster.network.cut('1', '3');
@@ -174,7 +174,7 @@ test('records that only a lost leader had are truncated although the next leader
   assert.equal(logOf(cluster, 1).logEndOffset, 0);
 });
 
-test('a record waits for a follower whose join the controller has accepted before the leader hears of it', async () => {
+test('a record waits for a follower that the controller has added to the ISR, even before the leader knows', async () => {
   const cluster = await start();
   cluster.fence(3);
   await cluster.run(20);
@@ -218,7 +218,7 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   await until(cluster, () => response !== undefined, 'the deletion completes');
   assert.deepEqual(response, [0, 2]);
   await untilAsleep(cluster);
-  // As retention does, without a request.
+  // Delete the records without a request, as retention does.
   const partition = leader.partition(clusterTopic, 0);
   partition.log.deleteRecordsBefore(5);
   partition.logChanged('start');
@@ -275,7 +275,7 @@ test('a sleeping leader wakes as soon as a change of its log is announced', asyn
   assert.ok(!leader.sleepState.isAsleep);
 });
 
-test('after a restart, a follower rejoins the ISR that a producer waits for before most others', async () => {
+test('a restarted follower gives priority to rejoining the ISR that a producer is waiting for', async () => {
   const partitions = 4 * sleepLimits.backgroundOpens;
   const topicConfigs = new Map([['min.insync.replicas', '2']]);
   const cluster = await ReplicaCluster.start({

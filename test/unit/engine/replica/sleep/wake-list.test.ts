@@ -1,4 +1,4 @@
-/** A leader's wake list, and a follower's listener that reads it through the bytes of the protocol. */
+/** Tests a leader's wake list, and the follower's listener that reads it over the wire protocol. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sleepLimits } from '#engine/base/partition-limits.ts';

@@ -16,7 +16,7 @@ function denying(denied: string): CheckContext {
   return { access: { ...freeAccess, isFree: false, allows }, version: 7 } as unknown as CheckContext;
 }
 
-/** How many entries go on to the controller, and the errors. */
+/** Returns the number of entries forwarded to the controller, and the errors. */
 function created(value: string | null, denied: string) {
   const request = {
     topics: [{ name: 'retries', configs: naming(value), unknownTaggedFields: [] }],

@@ -26,7 +26,7 @@ test('login modules are parsed in the forms that users write', () => {
   for (const [text, expected] of texts) assert.deepEqual(options(text), expected, text);
 });
 
-test('several modules follow one another', () => {
+test('a config may contain several login modules', () => {
   const modules = parseJaas('a.B required x="1"; c.D optional y="2";');
   assert.deepEqual(
     modules.map(({ name }) => name),

@@ -209,7 +209,7 @@ test('authenticating costs the server far less than a guess costs an attacker', 
   assert(best('server') * 3 < best('guess'), JSON.stringify([best('server'), best('guess')]));
 });
 
-test('a name that does not exist gets the same challenge as one that does', async () => {
+test('an unknown user gets the same kind of challenge as an existing one', async () => {
   const users = await usersWith('alice', 'right');
   const challenge = async (name: string): Promise<string> => {
     const step = await new ScramServer(sha512, users, digests).next(utf8(`n,,n=${name},r=abc`));

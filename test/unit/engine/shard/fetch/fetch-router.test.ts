@@ -124,7 +124,7 @@ test('fetches that wait for a disk leave credits for produce requests', async ()
   }
 });
 
-/** Three shards; partition 0 has small batches, 1 middling and 2 large ones, two of each. Returns their sizes. */
+/** Writes two batches each to three shards: small in partition 0, medium in 1, large in 2. Returns their sizes. */
 async function batchesOfThreeSizes(group: ShardGroup, client: FakeClient): Promise<readonly number[]> {
   const batches = [50, 450, 950].map((valueBytes) => testBatch({ valueBytes }));
   for (const _round of [1, 2]) {

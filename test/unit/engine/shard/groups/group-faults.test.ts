@@ -31,7 +31,7 @@ import {
   topic,
 } from './sharded-groups.ts';
 
-/** Each is decoded as U+FFFD, which takes three bytes, so this many no longer fit into a record's string. */
+/** Each invalid byte decodes to the three-byte U+FFFD, so this many overflow a record's string. */
 const brokenBytes = 12_000;
 const noBytes = new Uint8Array(0);
 const placeholder = 'A'.repeat(brokenBytes);

@@ -45,7 +45,7 @@ test('a group maps to the same partition as in Apache Kafka', () => {
     ['grüße', 23],
     ['consumer-group-\u{1f600}', 4],
     ['payments-service', 43],
-    // Java's hashes of these are negative, and the minimum integer.
+    // These have negative Java hash codes, including the minimum integer.
     ['orders', 31],
     ['my-group', 12],
     ['polygenelubricants', 0],
@@ -156,7 +156,7 @@ test('pipelined commits are written in order, and are visible to later requests'
   assert.equal(groups[0]!.topics[0]!.partitions[0]!.metadata, 'commit 4');
 });
 
-test('a re-elected partition loads in slices; new calls are told that it is loading, and waiting ones that it moved', async () => {
+test('a re-elected partition loads in slices, reporting the load to new calls and a coordinator change to waiting ones', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const shard = group.shards[owner]!;

@@ -1,4 +1,4 @@
-/** Clients' calls to groups that are kept on several shards. */
+/** Helpers that send client requests to groups on several shards. */
 import assert from 'node:assert/strict';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
@@ -57,7 +57,7 @@ export function commitOf(groupId: string, indexes: readonly number[], metadata: 
   return { groupId, topics: [{ name: 't', partitions: committed }] };
 }
 
-/** The shard that keeps a group, found by asking each which partitions it has. */
+/** Returns the shard that owns a group. */
 export function ownerOf(group: ShardGroup, groupId: string): number {
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup(groupId, partitions));
@@ -75,7 +75,7 @@ export async function readAgain(group: ShardGroup, owner: number, row: number): 
   }
 }
 
-/** A group that is kept in this partition. */
+/** Returns a group ID that maps to this partition. */
 export function groupIn(partition: number): string {
   for (let index = 0; ; index++) if (partitionOfGroup(`g${index}`, partitions) === partition) return `g${index}`;
 }

@@ -33,7 +33,7 @@ import {
 const replicas = [1, 2];
 const replicated = { ...offsets, replicas, configs: new Map([['min.insync.replicas', '2']]) };
 const partition = partitionOfGroup('g', partitions);
-/** A group that is kept in the same partition. */
+/** Another group that maps to the same partition. */
 const other = groupIn(partition);
 
 class Replicated {
@@ -91,7 +91,7 @@ class Replicated {
     }
   }
 
-  /** The offset that the other group committed last, as fetched; or the error. */
+  /** Fetches the other group's last committed offset, or returns the error. */
   async told(): Promise<string | number | null> {
     const request = { groups: [{ groupId: other, topics: null }] };
     const client = this.group.connect(0);

@@ -91,7 +91,7 @@ test('if the cleaning of the dirtiest log fails, all others are cleaned before i
   for (const [partition, records] of [30, 50, 120, 70].entries()) await write(group, partition, records);
   for (let looks = 0; looks < 6; looks++) await look(group);
   assert.deepEqual(tries.slice(0, 5), ['keyed-2', 'keyed-3', 'keyed-1', 'keyed-0', 'keyed-2']);
-  // It is still cleaned last when the others are dirty again.
+  // The failing log is still cleaned last when the others are dirty again.
   tries.length = 0;
   for (const partition of [0, 1, 3]) await write(group, partition, 60);
   for (let looks = 0; looks < 4; looks++) await look(group);
@@ -125,7 +125,7 @@ test('gauges show the dirtiest log, the number of uncleanable logs, and the age 
   assert.equal(cleaner.gauges().cleanerLookAgeMs, 10_000);
   await look(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 100, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
-  // One at a time.
+  // Logs are cleaned one at a time.
   for (let looks = 0; looks < 4; looks++) await look(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
 });

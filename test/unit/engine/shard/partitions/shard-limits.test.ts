@@ -1,4 +1,4 @@
-/** What shards do at their limits: too many producers, too many idle logs, and handoffs with slow followers. */
+/** Tests shards at their limits: too many producers, too many idle logs, and handoffs with slow followers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { maintenanceLimits, producerLimits } from '#engine/base/partition-limits.ts';
@@ -56,7 +56,7 @@ const budgetOf = (bytes: number) => ({
   'millrace.producer.state.retry.ms': '20000',
 });
 
-test('the budget for producers covers all shards, and evicts the longest idle until it is met', async () => {
+test('the producer state budget covers all shards, and is enforced by evicting the longest-idle producers', async () => {
   const { append, pass, partitionOf } = nodeWith(2, 2, budgetOf(80_000));
   const sizes = () => [0, 1].map((index) => partitionOf(index).log.producers.size);
   for (let id = 0; id < 300; id++) append(0, from(id));

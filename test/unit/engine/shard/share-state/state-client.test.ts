@@ -102,7 +102,7 @@ test('the state topic is created on demand, and a call times out without a coord
   assert.deepEqual(ended, [`in vain ${errorCode.COORDINATOR_NOT_AVAILABLE}`, 'later 0']);
 });
 
-test('a coordinator that has not heard of a topic is asked again, unless the topic is gone', () => {
+test('a request is retried if the coordinator does not know the topic yet, unless the topic was deleted', () => {
   const { client, state, ended, note, respond } = world(2);
   client.initialize(keyOf(0), 1, -1, note('start'));
   respond(errorCode.UNKNOWN_TOPIC_OR_PARTITION);

@@ -119,7 +119,7 @@ test('a dead letter is sent to a remote leader, and counts only once it is ackno
   assert.deepEqual(asked, new Array(3).fill([2, -1]));
 });
 
-test('a dead letter copies its record, also from a compressed batch, unless it is too large even when compressed', async () => {
+test('a dead letter copies its record, even from a compressed batch, unless it is too large after compression', async () => {
   const world = await ShareWorld.start({ configs: copying });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
   await world.produce(

@@ -1,4 +1,4 @@
-/** ShareFetch and ShareAcknowledge on whole shards in memory. */
+/** Tests ShareFetch and ShareAcknowledge on complete in-memory shards. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { restoreKey } from '#engine/base/restore.ts';
@@ -259,7 +259,7 @@ test('no records are delivered while the share coordinator is unavailable, and t
   assert.equal((await world.stored()).startOffset, 1);
 });
 
-test('share.auto.offset.reset chooses the start, which is stored at once', async () => {
+test('share.auto.offset.reset determines the start offset, which is persisted immediately', async () => {
   for (const [reset, start] of [
     ['latest', 3],
     ['earliest', 0],
@@ -303,7 +303,7 @@ test('records below the start of the log are not delivered again', async () => {
   assert.equal((await world.stored()).startOffset, 6);
 });
 
-test('a delayed record is handed out when it is due, and its first offset wakes no member', async () => {
+test('a delayed record is delivered when it is due, and its original offset wakes no member', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'millrace.delayed.delivery': 'true' } });
   const headers = [{ key: utf8('millrace.deliver-after'), value: utf8('5000') }];
   await world.produce(

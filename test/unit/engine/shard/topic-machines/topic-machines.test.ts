@@ -30,7 +30,7 @@ async function withOffset() {
   return { group, owner, row, log, fetched };
 }
 
-/** The partition is read again while its first read fails. */
+/** Reloads the partition, and makes the first read fail. */
 async function readWithFailure(error: Error) {
   const { group, owner, row, log, fetched } = await withOffset();
   const failing: typeof log.readInto = (_location, _target, done) => {

@@ -40,7 +40,7 @@ test('markers that an unresponsive broker has not acknowledged go to the new lea
   await recordCommit(disk);
   const asked: string[] = [];
   const group = new ShardGroup(1, [orders, state], disk, undefined, {
-    // Connections are never made: the brokers are silent.
+    // The connections never complete, which simulates unresponsive brokers.
     connect: (host) => {
       asked.push(host);
       return new FakeClient();

@@ -8,7 +8,7 @@ import {
   type ThreadBody,
 } from '../../../../support/worlds/interleavings.ts';
 
-/** Two threads that each do `steps` steps on words of their own, or all on one word. */
+/** Two threads each take `steps` steps, either on separate words or on one shared word. */
 function counting(steps: number, shared: boolean): () => Execution {
   return () => {
     const words = new Int32Array(new SharedArrayBuffer(8));

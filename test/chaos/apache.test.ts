@@ -16,7 +16,7 @@ test('a quorum of two Apache Kafka nodes and one Millrace node loses no records 
   assertGood(await runChaos({ ...short, programs, seed: 2, directory: tempDirFor(t), only }));
 });
 
-longTest('the harness finds nothing wrong with three nodes of Apache Kafka', async (t) => {
+longTest('the checkers report no violations on a three-node Apache Kafka cluster', async (t) => {
   if (process.platform !== 'linux') return t.skip();
   if (!requireApacheKafka(t)) return;
   const only = ['kill-leader', 'isolate-controller', 'pause', 'resets'];

@@ -141,7 +141,7 @@ inBrowser('preferred leaders are elected', 'admin', async (page) => {
   assert.equal((await partitionsOf('led'))[0].leader, 3);
 });
 
-inBrowser('the plan is that of the command, and a broker is drained and refilled', 'admin', async (page) => {
+inBrowser("the console's plan matches the command's, and a broker is drained and refilled", 'admin', async (page) => {
   const plan = await ask('admin', 'POST balance/plan', { throttle: 5e7, sample: 0, tolerance: 10 });
   assert.deepEqual(
     plan.body.partitions,
@@ -343,41 +343,41 @@ inBrowser('a mirror is shown with its lag, and with the cause of a failure', 'ad
   await millrace.run('mirror delete east --delete-topics --yes');
 });
 
-inBrowser('a user who may see one topic sees no other, and each page says what it lacks', 'limited', async (page) => {
-  await allow('limited', 'Topic', 'orders');
-  await page.goto('#/topics');
-  await page.getByRole('row', { name: 'orders 20 ?' }).waitFor();
-  assert.deepEqual(await page.locator('tbody a').allInnerTexts(), ['orders']);
-  for (const place of ['Brokers', 'Balance', 'Reassignments', 'Backups', 'Mirrors', 'Delayed records']) {
-    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: place }).click();
-    await page.getByRole('heading', { name: place }).waitFor();
-    await alerted(page, 'denied operation Describe on the cluster');
-    assert.equal(await page.locator('main :is(button, .loading)').count(), 0, place);
-  }
-  await page.goto('#/elections');
-  await page.getByText('Every visible partition is led by its preferred leader.').waitFor();
-  await page.goto('#/transactions');
-  await click(page, 'Find');
-  await page.getByText('No hanging transaction was found.').waitFor();
-});
-
 inBrowser(
-  'an operator who may see only some topics cannot drain a broker that has others',
-  'operator',
+  'a user with access to one topic sees no others, and each page reports what is hidden',
+  'limited',
   async (page) => {
-    await allow('operator', 'Topic', 'orders');
-    await allow('operator', 'Cluster', clusterName);
-    await createOn('hidden', [2]);
-    await page.goto('#/delayed');
-    await page.getByText('Hidden, because you are not authorized to describe their topics: 1 partition.').waitFor();
-    await page.goto('#/brokers');
-    await click(page, 'Drain broker 2');
-    await alerted(page, 'that you are not authorized to describe, so you cannot drain it');
-    await ask('operator', 'POST brokers/2/drain', moving);
-    await ended(page, 'drain broker 2 failed');
-    assert.equal(await page.getByText('cordoned').count(), 0);
+    await allow('limited', 'Topic', 'orders');
+    await page.goto('#/topics');
+    await page.getByRole('row', { name: 'orders 20 ?' }).waitFor();
+    assert.deepEqual(await page.locator('tbody a').allInnerTexts(), ['orders']);
+    for (const place of ['Brokers', 'Balance', 'Reassignments', 'Backups', 'Mirrors', 'Delayed records']) {
+      await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: place }).click();
+      await page.getByRole('heading', { name: place }).waitFor();
+      await alerted(page, 'denied operation Describe on the cluster');
+      assert.equal(await page.locator('main :is(button, .loading)').count(), 0, place);
+    }
+    await page.goto('#/elections');
+    await page.getByText('Every visible partition is led by its preferred leader.').waitFor();
+    await page.goto('#/transactions');
+    await click(page, 'Find');
+    await page.getByText('No hanging transaction was found.').waitFor();
   },
 );
+
+inBrowser('an operator cannot drain a broker that hosts topics hidden from that operator', 'operator', async (page) => {
+  await allow('operator', 'Topic', 'orders');
+  await allow('operator', 'Cluster', clusterName);
+  await createOn('hidden', [2]);
+  await page.goto('#/delayed');
+  await page.getByText('Hidden, because you are not authorized to describe their topics: 1 partition.').waitFor();
+  await page.goto('#/brokers');
+  await click(page, 'Drain broker 2');
+  await alerted(page, 'that you are not authorized to describe, so you cannot drain it');
+  await ask('operator', 'POST brokers/2/drain', moving);
+  await ended(page, 'drain broker 2 failed');
+  assert.equal(await page.getByText('cordoned').count(), 0);
+});
 
 inBrowser('a read-only user gets no button that changes the cluster', 'reader', async (page) => {
   await page.goto('#/brokers');
@@ -387,7 +387,7 @@ inBrowser('a read-only user gets no button that changes the cluster', 'reader', 
 });
 
 inBrowser(
-  'a running command keeps the console out, and then the cluster is balanced',
+  'a running command blocks console operations, and the cluster is balanced afterwards',
   'admin',
   async (page) => {
     await createOn('uneven', [1], [1], [1], [1], [1], [1]);

@@ -163,7 +163,7 @@ inBrowser('denied actions are disabled with the reason, and denied pages stop lo
   }
 });
 
-inBrowser('only the topic names that no ACL allows disable Create', 'limited', async (page) => {
+inBrowser('Create is disabled only for topic names that no ACL allows', 'limited', async (page) => {
   const prefixed = { ...acl('limited', 'Create', 'Topic', 'team-'), patternType: aclPattern.prefixed };
   await createAcls(client, [prefixed]).then(settled);
   await page.goto('#/topics');
@@ -216,16 +216,20 @@ test('commands report a broker that is down, and draw no conclusions about the r
   assert.match((await ask('admin', abort)).body.message, /may be live.*__transaction_state are offline/);
 });
 
-inBrowser('a restricted user sees the dead broker, and no claim of health', 'operator', async (page) => {
-  for (const place of ['topics', 'groups', 'follow', 'dead-letters', 'brokers', 'balance', 'elections', '']) {
-    await page.goto(`#/${place}`);
-    await page.locator(`a[aria-current][href="#/${place}"]`).waitFor();
-    await page.getByText('ACLs may hide topics').waitFor();
-  }
-  await page.getByRole('row', { name: /broker 3 .*down/ }).waitFor();
-  assert.match(await page.locator('dl').innerText(), /Partitions\s+unknown\s+Brokers\s+1 down/);
-  await look(page, 'hidden-overview');
-});
+inBrowser(
+  'a restricted user sees the dead broker, and the cluster is not shown as healthy',
+  'operator',
+  async (page) => {
+    for (const place of ['topics', 'groups', 'follow', 'dead-letters', 'brokers', 'balance', 'elections', '']) {
+      await page.goto(`#/${place}`);
+      await page.locator(`a[aria-current][href="#/${place}"]`).waitFor();
+      await page.getByText('ACLs may hide topics').waitFor();
+    }
+    await page.getByRole('row', { name: /broker 3 .*down/ }).waitFor();
+    assert.match(await page.locator('dl').innerText(), /Partitions\s+unknown\s+Brokers\s+1 down/);
+    await look(page, 'hidden-overview');
+  },
+);
 
 inBrowser('an offline partition does not hide the records of the others', 'admin', async (page) => {
   await page.goto('#/topics/split');

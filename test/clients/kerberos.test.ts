@@ -209,7 +209,7 @@ suite('clients', () => {
     assert.deepEqual(authenticate.mock.calls[0].arguments, ['localhost']);
   });
 
-  withKdc('a wrong password is one failure at the KDC, with several listeners and brokers', async () => {
+  withKdc('a wrong password counts as one failure at the KDC, even with several listeners and brokers', async () => {
     kdc.admin('addpol', '-maxfailure', '2', 'strict');
     kdc.add('bob', '+requires_preauth', '-policy', 'strict');
     const listener = {
@@ -247,7 +247,7 @@ suite('clients', () => {
       assert.equal((await get('/topics', wrong)).status, 401, wrong);
   });
 
-  withKdc('a standalone gateway has its own keytab, and its callers their passwords', async (t) => {
+  withKdc('a standalone gateway uses its own keytab, and its callers use their passwords', async (t) => {
     const url = `http://127.0.0.1:${await freePort()}`;
     const args = ['gateway', '--server', bootstrap, '--listen', url, '--command-config', configOf(kdc.jaas('admin'))];
     const gateway = spawn(join(import.meta.dirname, '../../bin/millrace'), args, { stdio: 'ignore' });
@@ -327,7 +327,7 @@ suite('failures', () => {
     assert.equal(await connects('brief'), 'connected');
   });
 
-  withKdc('a KDC that does not respond delays neither other clients nor the end of a thread', async (t) => {
+  withKdc('an unresponsive KDC delays neither other clients nor thread shutdown', async (t) => {
     const token = await tokenOf('alice');
     const waiting: Socket[] = [];
     const silent = createServer((socket) => waiting.push(socket));
@@ -384,7 +384,7 @@ suite('failures', () => {
     await doctor(kdc.jaas('rotated'), 0);
   });
 
-  withKdc('a node that is rejected replaces the tickets for a key that is gone', async () => {
+  withKdc('a rejected node replaces its tickets for a key that no longer exists', async () => {
     const key = { principal: broker, keytab: kdc.keytabOf(broker) };
     const credentials = { kind: 'keytab', principal: 'alice', keytab: kdc.keytabOf('alice') } as const;
     const present = async (wasRefused: boolean) =>

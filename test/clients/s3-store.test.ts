@@ -62,29 +62,26 @@ const never = new Promise(() => {});
 
 testStoreContract('S3', async (t) => (await world(t))?.store ?? null);
 
-withS3(
-  'A multipart upload gets through 500, 503, 429 and dropped connections at each of its steps',
-  async ({ proxy, store }) => {
-    const plans: [RegExp, HttpFault[]][] = [
-      [/uploads=/, [s3Error(503, 'SlowDown')]],
-      [/partNumber=1/, [s3Error(500, 'InternalError'), { cut: 'request' }]],
-      [/partNumber=2/, [{ status: 429 }, { cut: 'response' }]],
-      [/^POST.*uploadId/, [s3Error(200, 'InternalError'), { cut: 'response' }]],
-      [/^HEAD/, [{ status: 502 }]],
-    ];
-    proxy.fault = (line) => plans.find(([pattern]) => pattern.test(line))?.[1].shift() ?? null;
-    assert.equal(await store.put('k', inPieces(large, 1_000_003)), large.length);
-    assert.deepEqual(
-      plans.flatMap(([, faults]) => faults),
-      [],
-    );
-    assert.ok(large.equals(await bytesOf(store.get('k', null))));
-    assert.deepEqual(await uploadsOf(store), []);
-  },
-);
+withS3('A multipart upload survives 500, 503, 429 and dropped connections at each step', async ({ proxy, store }) => {
+  const plans: [RegExp, HttpFault[]][] = [
+    [/uploads=/, [s3Error(503, 'SlowDown')]],
+    [/partNumber=1/, [s3Error(500, 'InternalError'), { cut: 'request' }]],
+    [/partNumber=2/, [{ status: 429 }, { cut: 'response' }]],
+    [/^POST.*uploadId/, [s3Error(200, 'InternalError'), { cut: 'response' }]],
+    [/^HEAD/, [{ status: 502 }]],
+  ];
+  proxy.fault = (line) => plans.find(([pattern]) => pattern.test(line))?.[1].shift() ?? null;
+  assert.equal(await store.put('k', inPieces(large, 1_000_003)), large.length);
+  assert.deepEqual(
+    plans.flatMap(([, faults]) => faults),
+    [],
+  );
+  assert.ok(large.equals(await bytesOf(store.get('k', null))));
+  assert.deepEqual(await uploadsOf(store), []);
+});
 
 withS3(
-  'A read goes on after dropped connections and silence, but not in another version of the object',
+  'A read resumes after dropped connections and stalls, unless the object has changed',
   async ({ proxy, store, open }) => {
     await store.put('k', small);
     const cut: HttpFault = { afterBytes: 20_000, next: 'cut' };
@@ -104,7 +101,7 @@ withS3(
 );
 
 withS3(
-  'A write that is confirmed and forgotten fails, also over an object of the same size',
+  'An acknowledged but lost write fails, even if it replaces an object of the same size',
   async ({ proxy, store }) => {
     const forgotten = { status: 200, headers: { etag: '"0123"' } };
     inTurn(proxy, /^PUT/, [forgotten, null, forgotten]);
@@ -159,7 +156,7 @@ withS3('Each failure has its reason, and only transient ones are retried', async
 });
 
 withS3(
-  'An upload that is stopped or refused removes its parts; one that cannot is listed',
+  'An aborted or rejected upload removes its parts, or is listed as unfinished if it cannot',
   async ({ proxy, store }) => {
     const stop = new AbortController();
     proxy.fault = (line) => {
@@ -197,18 +194,15 @@ withS3('A listing continues after a full page and after an empty one', async ({ 
   await assert.rejects(keysIn(store), /returned the same page twice/);
 });
 
-withS3(
-  'The server copies an object by itself, and where it refuses the bytes pass through',
-  async ({ proxy, store }) => {
-    await store.put('k', small);
-    proxy.seen.length = 0;
-    await store.copyFrom(store, 'k', 'near');
-    assert.ok(!proxy.seen.some((line) => line.startsWith('GET')));
-    inTurn(proxy, /^PUT/, [s3Error(403, 'AccessDenied')]);
-    await store.copyFrom(store, 'k', 'far');
-    for (const key of ['near', 'far']) assert.ok(small.equals(await bytesOf(store.get(key, null))));
-  },
-);
+withS3('Objects are copied server-side, or through the client if the server refuses', async ({ proxy, store }) => {
+  await store.put('k', small);
+  proxy.seen.length = 0;
+  await store.copyFrom(store, 'k', 'near');
+  assert.ok(!proxy.seen.some((line) => line.startsWith('GET')));
+  inTurn(proxy, /^PUT/, [s3Error(403, 'AccessDenied')]);
+  await store.copyFrom(store, 'k', 'far');
+  for (const key of ['near', 'far']) assert.ok(small.equals(await bytesOf(store.get(key, null))));
+});
 
 withS3('A bucket is reached by its virtual host, with MD5 and a storage class', async ({ server, bucket, store }) => {
   const port = Number(new URL(server.url).port);
@@ -228,7 +222,7 @@ withS3('A bucket is reached by its virtual host, with MD5 and a storage class', 
   assert.deepEqual(await keysIn(store), ['k']);
 });
 
-withS3("A broker's keys give a store of segments", async ({ server, bucket }) => {
+withS3("A segment store is opened from a broker's properties", async ({ server, bucket }) => {
   const properties = { ...server.brokerProperties(bucket), 'rsm.config.compression.enabled': 'true' };
   const store = await openSegmentStore(new Map(Object.entries(properties)), {});
   const { segment, content } = sampleSegment('a', 100_000);

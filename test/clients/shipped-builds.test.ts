@@ -36,7 +36,7 @@ function nodeImage(storage: string): string {
   return importRoot(storage, root, 'local-node', variables);
 }
 
-longTest('the Dockerfile builds an image that serves, from the sources alone', async (t) => {
+longTest('the Dockerfile builds a working image from the sources alone', async (t) => {
   if (!requireImage(t)) return;
   const storage = tempDirFor(t);
   const base = nodeImage(storage);
@@ -61,7 +61,7 @@ test('the installation for arm64 has Node and all native code for that architect
   }
 });
 
-longTest('the single file for arm64 serves with its native code, under an emulator', async (t) => {
+longTest('the arm64 single executable runs with its native code under an emulator', async (t) => {
   const libraries = '/usr/aarch64-linux-gnu';
   if (findProgram('qemu-aarch64') === null || !existsSync(join(libraries, 'lib/libatomic.so.1'))) {
     skipForWant(t, 'qemu-user with libstdc++6-arm64-cross and libatomic1-arm64-cross');

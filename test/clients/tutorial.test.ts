@@ -82,7 +82,7 @@ async function assertWhole({ id }: PageHost): Promise<void> {
   }
 }
 
-step('step 1: one node founds the cluster, and two join it with their votes', async () => {
+step('step 1: one node bootstraps the cluster, and two more join as voters', async () => {
   assert.match(await page.next(4), new RegExp(`Adding node ${third.id} as a voter\\.\nNode ${third.id} is a voter`));
   client = await connect({ bootstrap: page.bootstrap });
   assert.deepEqual(await voters(), votersOnDisks(three));
@@ -103,7 +103,7 @@ step('step 3: dashboards, top and a bundle', async () => {
   assert.ok(readdirSync(join(first.home, 'monitoring')).length > 1 && existsSync(join(first.home, 'bundle.tar.gz')));
 });
 
-step('step 4: a node restarts, and is in sync and leads when the command ends', async () => {
+step('step 4: a restarted node is in sync and leads partitions when the command exits', async () => {
   const before = pidOf(second.home, second.id)!;
   assert.match(await page.next(), /Stopping node[\s\S]*Starting node[\s\S]*is back/);
   assert.notEqual(pidOf(second.home, second.id), before);
@@ -129,7 +129,7 @@ step('harmful operations are rejected before anything changes', async () => {
   await client.admin.deleteTopic('single');
 });
 
-step('step 5: a new broker is filled, and a plan finds nothing more', async () => {
+step('step 5: a new broker gets its share of partitions, leaving nothing to balance', async () => {
   assert.match(
     await page.next(),
     new RegExp(`orders-\\d+ \\(1\\d\\d kB\\) moves from broker \\d+ to broker ${fourth.id}`),
@@ -220,7 +220,7 @@ step('step 5: the broker leaves', async () => {
   assert.match(await millrace.run(`node drain ${fourth.id}`, 1), /The cluster has no node/);
 });
 
-step('step 6: while a node is dead no other may restart; it comes back with its partitions and its vote', async () => {
+step('step 6: a dead node blocks other restarts, and returns as a voter with its partitions', async () => {
   await page.loseDisk(third);
   await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
   await allInformed();
@@ -236,7 +236,7 @@ step('step 6: while a node is dead no other may restart; it comes back with its 
   assert.deepEqual(writer.failures, []);
 });
 
-step('steps 7 and 8: a backup under load gives back every record and the offsets of groups', async () => {
+step('steps 7 and 8: a backup taken under load restores every record and group offset', async () => {
   const offsets = await groupOffsets(client, 'billing');
   assert.ok(offsets.length > 0);
   const saved = [...writer.acknowledged];

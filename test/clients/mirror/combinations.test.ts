@@ -262,7 +262,7 @@ longTest('validation, the registry and the REST proxy work before and after a pr
 });
 
 longTest(
-  'a full backup has no secret of a mirror, and its restore no read-only topic or open transaction',
+  'a full backup has no mirror secrets, and restoring it leaves no read-only topic or open transaction',
   async (t) => {
     await using site = await startBroker({ logLevel: 'error' });
     await using restored = await startBroker({ logLevel: 'error' });
@@ -297,7 +297,7 @@ longTest(
   },
 );
 
-longTest('a chain of mirrors carries records and offsets, also after the middle is promoted', async () => {
+longTest('a chain of mirrors copies records and offsets, even after the middle cluster is promoted', async () => {
   await using north = await startBroker({ logLevel: 'error' });
   await using client = await connect({ bootstrap: north.address });
   const atNorth = new MillraceHere(north.address);
@@ -328,7 +328,7 @@ longTest('overlapping mirrors of one source share its topics, and those of two s
   }
 });
 
-longTest('a promotion and a failover at once both succeed', async () => {
+longTest('a concurrent promotion and failover both succeed', async () => {
   for (let round = 0; round < 5; round++) {
     const name = `race${round}`;
     await filled(name);
@@ -340,7 +340,7 @@ longTest('a promotion and a failover at once both succeed', async () => {
   }
 });
 
-longTest('a quarter of the throttle takes more than twice as long', async (t) => {
+longTest('mirroring at a quarter of the throttle rate takes more than twice as long', async (t) => {
   const timeOf = async (name: string, throttle: string): Promise<number> => {
     await east.createTopics({ [name]: { partitions: 1 } });
     await atWest.run(`mirror create ${name} ${from} --topics ${name} --throttle ${throttle}`);

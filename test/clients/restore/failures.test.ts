@@ -136,7 +136,7 @@ test('a note reports fewer replicas than the default, and --replication-factor s
 });
 
 longTest(
-  "Apache Kafka's consumer goes on where its group was, and reads the same from both kinds of restore",
+  "Apache Kafka's consumer resumes at its group's offsets, and reads the same records after both kinds of restore",
   async (t) => {
     if (!requireApacheKafka(t)) return;
     const tools = new ApacheTools();

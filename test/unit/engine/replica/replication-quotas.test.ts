@@ -77,8 +77,7 @@ async function assertThrottled(side: 'leader' | 'follower'): Promise<void> {
   assert.ok(producedMs < boundMs / 20, `a produce with those in sync takes ${producedMs}`);
 }
 
-test('leader-throttled replication respects the rate, and delays no other partition', () =>
-  assertThrottled('leader'));
+test('leader-throttled replication respects the rate, and delays no other partition', () => assertThrottled('leader'));
 
 test('follower-throttled replication respects the rate, and delays no other partition', () =>
   assertThrottled('follower'));

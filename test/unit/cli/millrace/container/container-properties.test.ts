@@ -42,7 +42,7 @@ test('variables override the mounted file, and the plain form overrides its alia
   assert.deepEqual(pick(properties, 'num.partitions', 'node.id', 'log.dirs'), ['3', '5', '/mounted']);
 });
 
-test('a broker listens on all interfaces even if it advertises only one', () => {
+test('listeners default to the advertised ports on all interfaces', () => {
   const advertised = 'A://kafka.example:9092,B://[::1]:9093,';
   const properties = read({ ...roles, KAFKA_ADVERTISED_LISTENERS: advertised });
   assert.deepEqual(pick(properties, 'listeners', 'advertised.listeners'), [

@@ -8,6 +8,7 @@
 #define NAPI_VERSION 8
 #include <math.h>
 #include <node_api.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -488,21 +489,22 @@ static bool export_function(napi_env env, napi_value exports, const char *name, 
          napi_set_named_property(env, exports, name, function) == napi_ok;
 }
 
+/* All threads share the tables. */
+static void fill_tables(void) {
+  fill_over(over_short, SHORT_BYTES);
+  fill_over(over_long, LONG_BYTES);
+#if defined(__x86_64__)
+  fill_over(over_folded_part, FOLDED_PART_BYTES);
+  prepare_folding();
+#endif
+}
+
 NAPI_MODULE_INIT() {
   napi_value buffer, array;
   void *walked;
   if (!has_crc()) return refuse(env, "this processor has no instruction for CRC-32C");
-  /* All threads share the tables. Threads that fill them concurrently write the same values. */
-  if (over_long[0][1] == 0) {
-#if defined(__x86_64__)
-    fill_over(over_folded_part, FOLDED_PART_BYTES);
-#endif
-    fill_over(over_short, SHORT_BYTES);
-    fill_over(over_long, LONG_BYTES);
-  }
-#if defined(__x86_64__)
-  prepare_folding();
-#endif
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once, fill_tables);
   /* The reference below keeps the buffer alive until the thread exits. */
   if (napi_create_arraybuffer(env, sizeof(Walked), &walked, &buffer) != napi_ok) return NULL;
   if (napi_create_typedarray(env, napi_float64_array, sizeof(Walked) / sizeof(double), buffer, 0, &array) != napi_ok) return NULL;

@@ -30,7 +30,10 @@ const maxTopicsPerLookup = 16;
 const lastProduceWithNames = 12;
 /** How long a wait may go without progress. */
 export const stallTimeoutMs = 300_000;
-const pollMs = 20;
+
+/** Polling takes CPU time from the brokers, so a long wait polls only often enough to be accurate to 1%. */
+const pollDelayMs = (startMs: number): number => Math.max(20, (performance.now() - startMs) / 100);
+const retryMs = 20;
 
 /** All methods throw CommandError, KafkaError or NoResponse. */
 export class PartitionSet {
@@ -91,7 +94,7 @@ export class PartitionSet {
     let left = numbers;
     let giveUpMs = performance.now() + stallTimeoutMs;
     for (let attempt = 0; left.length > 0; attempt++) {
-      if (attempt > 0) await sleep(pollMs, undefined, { signal: this.signal });
+      if (attempt > 0) await sleep(retryMs, undefined, { signal: this.signal });
       const byNode = Map.groupBy(left, (number) => {
         const candidates = this.replicasOf(number).filter((node) => node !== down);
         // The first candidate is by far the most likely leader.
@@ -106,7 +109,8 @@ export class PartitionSet {
 
   /** Waits until `holds` is true for every partition in the metadata of `node`. Only pending topics are polled. */
   async until(node: number, state: string, holds: (partition: MetadataResponsePartition) => boolean): Promise<void> {
-    let giveUpMs = performance.now() + stallTimeoutMs;
+    const startMs = performance.now();
+    let giveUpMs = startMs + stallTimeoutMs;
     for (let [done, size] = [0, 1]; done < this.names.length; ) {
       const names = this.names.slice(done, done + size);
       const request = { topics: names.map((name) => ({ name, topicId: zeroUuid })), allowAutoTopicCreation: false };
@@ -118,7 +122,7 @@ export class PartitionSet {
       size = waiting < 0 ? Math.min(maxTopicsPerLookup, 2 * size) : 1;
       if (waiting !== 0) giveUpMs = performance.now() + stallTimeoutMs;
       if (performance.now() > giveUpMs) throw new CommandError(`timed out waiting until ${names[0]} has ${state}`);
-      if (waiting >= 0) await sleep(pollMs, undefined, { signal: this.signal });
+      if (waiting >= 0) await sleep(pollDelayMs(startMs), undefined, { signal: this.signal });
     }
   }
 

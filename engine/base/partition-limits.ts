@@ -73,6 +73,8 @@ export const maintenanceLimits = {
   routineChecksPerTick: 200,
   routineTicks: 20,
   idleCheckMs: 5_000,
+  /** Rows that a search for logs covers before it may yield. */
+  rowsPerStep: 32,
   /** Partitions that one check closes at a time: each costs a flush. */
   closesPerCheck: 1024,
   /** The limit for partitions that were opened only to compare replicas, and have nothing to flush. */
@@ -104,7 +106,7 @@ export const sleepLimits = {
   /**
    * How many replicas without a log may join the ISR at a time: per shard (as follower and as leader), and per request.
    */
-  joinsAtOnce: 8192,
+  joinsAtOnce: 4096,
   joinsPerRequest: 1024,
   /** How long rows are batched before they are processed. */
   gatherMs: 2,

@@ -12,9 +12,6 @@ export class UncreatedLogs {
   private readonly services: BrokerServices;
   private readonly ids: readonly LogDirectoryView['id'][];
   private readonly open: readonly number[];
-  /** Caches the last replica and directory lists, because adjacent partitions usually share them. */
-  private known = { replicas: -1, directories: -1 };
-  private assigned = -1;
 
   constructor(services: BrokerServices, directories: readonly LogDirectoryView[]) {
     this.services = services;
@@ -28,19 +25,9 @@ export class UncreatedLogs {
   /** Index of the directory; -1 if none is online. */
   directoryOf(topicRow: TopicRow, partition: number, row: PartitionRow): number {
     if (this.ids.length === 1) return this.open[0] ?? -1;
-    const assigned = this.assignedTo(row);
+    const assigned = assignedDirectoryIndex(this.services.partitions, row, this.services.nodeId, this.ids);
     if (assigned >= 0) return assigned;
     const turn = (this.services.topics.nameHashOf(topicRow) >>> 0) + partition;
     return this.open[turn % this.open.length] ?? -1;
-  }
-
-  private assignedTo(row: PartitionRow): number {
-    const { partitions, nodeId } = this.services;
-    const refs = partitions.placeRefs(row);
-    if (refs.replicas !== this.known.replicas || refs.directories !== this.known.directories) {
-      this.known = refs;
-      this.assigned = assignedDirectoryIndex(partitions, row, nodeId, this.ids);
-    }
-    return this.assigned;
   }
 }

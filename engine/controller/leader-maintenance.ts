@@ -58,7 +58,8 @@ export class LeaderMaintenance {
   /** Whether an election could change anything in the topic; determined without inspecting its partitions. */
   #mayElect({ context: { image } }: PartitionChanger, topicId: TopicId): boolean {
     if (image.mayLackLeaders(topicId)) return true;
-    if (this.#maintenance !== 'preferred' && this.#maintenance !== 'demotion') return false;
+    if (this.#maintenance === 'preferred') return image.mayBeImbalanced(topicId);
+    if (this.#maintenance !== 'demotion') return false;
     return image.partitionShapes(topicId)?.some(({ replicas }) => replicas.length > 1) ?? true;
   }
 

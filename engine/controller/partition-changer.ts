@@ -75,12 +75,13 @@ export class PartitionChanger {
   change(topicId: TopicId, index: number, target: PartitionTarget, exceptions: Exceptions = {}): PartitionState | null {
     const partition = this.partition(topicId, index);
     if (partition === undefined) return null;
-    const change = this.#decide(topicId, partition, target, exceptions);
+    const known = this.#cache.find(topicId, partition, target, exceptions);
+    const change = known === undefined ? this.#decide(topicId, partition, target, exceptions) : known;
     if (change === null) return null;
     const record = partitionChangeRecord(topicId, index, change, partitionRecordVersion(this.#metadataVersion));
     this.records.push(record);
     const after = mergePartition(partition, record.message);
-    assertValidChange(partition, after);
+    if (known === undefined) assertValidChange(partition, after);
     let changed = this.#changed.get(topicId);
     if (changed === undefined) {
       changed = [];
@@ -96,8 +97,6 @@ export class PartitionChanger {
     target: PartitionTarget,
     exceptions: Exceptions,
   ): PartitionChange | null {
-    const known = this.#cache.find(topicId, partition, target, exceptions);
-    if (known !== undefined) return known;
     const change = changePartition(partition, target, this.#rules(topicId, partition, target, exceptions));
     this.#cache.add({ partition, target, exceptions, change });
     return change;

@@ -164,14 +164,14 @@ export class LogCheckpoints {
     const visit = (row: PartitionRow): void => {
       const current = runtime.logDirectory(row);
       const future = runtime.futureDirectory(row);
-      if (current < 0 && future < 0) return;
+      if ((current < 0 && future < 0) || !partitions.isLive(row)) return;
       if (without.size > 0 && without.has(topics.nameOf(partitions.topicRow(row)))) return;
       lines[current]?.push(row);
       if (future !== current) lines[future]?.push(~row);
     };
     for (let first = 0; first < partitions.rowCount; first += rowsAtOnce) {
       if (first > 0) await nextTurn();
-      partitions.forEachRow(visit, first, first + rowsAtOnce);
+      runtime.forEachRowWithLog(visit, first, Math.min(partitions.rowCount, first + rowsAtOnce));
     }
     return lines;
   }

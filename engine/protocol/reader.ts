@@ -39,6 +39,11 @@ export class Reader {
     return this;
   }
 
+  /** A view of all of `bytesRead`. */
+  get view(): DataView {
+    return this.#view;
+  }
+
   get remaining(): number {
     return this.end - this.position;
   }

@@ -6,14 +6,11 @@ import type { MessageCodec } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
 
 /** A power of two. */
-const slots = 32;
+const slots = 1024;
 /** Longer records are not cached. */
 const longestBytes = 512;
 /** The size of the partition ID, which is the first field. */
 const numberBytes = 4;
-/** The range after the partition and topic IDs in which a topic's records differ: replicas, or ISR and leader. */
-const hashedFrom = 20;
-const hashedTo = 44;
 
 type Message = Pick<PartitionRecord, 'partitionId' | 'unknownTaggedFields'>;
 
@@ -26,13 +23,13 @@ export interface RecordKind<M extends Message> {
 
 export const partitionRecords: RecordKind<PartitionRecord> = {
   apiKey: 3,
-  hashOf: ({ replicas }) => hashNodes(replicas),
+  hashOf: ({ replicas, isr, leader }) => hashNodes(isr, hashNodes(replicas, leader)),
   differsInNumberOnly,
 };
 
 export const partitionChangeRecords: RecordKind<PartitionChangeRecord> = {
   apiKey: 5,
-  hashOf: ({ isr, leader }) => hashNodes(isr) * 7 + leader,
+  hashOf: ({ isr, leader, lastKnownElr }) => hashNodes(lastKnownElr, hashNodes(isr, leader)),
   differsInNumberOnly: (a, b) =>
     a.topicId === b.topicId &&
     a.leader === b.leader &&
@@ -41,7 +38,15 @@ export const partitionChangeRecords: RecordKind<PartitionChangeRecord> = {
     hasSameLists(a, b),
 };
 
-interface Known<M> {
+interface Decoded<M> {
+  readonly version: number;
+  readonly message: M;
+  readonly length: number;
+  /** The encoded record without the partition ID, as `readWords` reads it. */
+  readonly words: Int32Array;
+}
+
+interface Encoded<M> {
   readonly version: number;
   readonly message: M;
   /** The encoded record without the partition ID. */
@@ -56,8 +61,9 @@ interface Known<M> {
 export class PartitionRecordCache<M extends Message> {
   readonly #codec: MessageCodec;
   readonly #kind: RecordKind<M>;
-  readonly #decoded: (Known<M> | undefined)[] = new Array(slots).fill(undefined);
-  readonly #encoded: (Known<M> | undefined)[] = new Array(slots).fill(undefined);
+  readonly #decoded: (Decoded<M> | undefined)[] = new Array(slots).fill(undefined);
+  readonly #words = new Int32Array(longestBytes / 4);
+  readonly #encoded: (Encoded<M> | undefined)[] = new Array(slots).fill(undefined);
 
   constructor(codec: MessageCodec, kind: RecordKind<M>) {
     this.#codec = codec;
@@ -65,20 +71,22 @@ export class PartitionRecordCache<M extends Message> {
   }
 
   decode(reader: Reader, version: number): object {
-    const { bytesRead: bytes, position: at, remaining: length } = reader;
-    const slot = slotOf(hashBytes(bytes, at + hashedFrom, at + Math.min(length, hashedTo)));
+    const { view, position: at, remaining: length } = reader;
+    if (length < 2 * numberBytes || length > longestBytes) return this.#codec.decode(reader, version);
+    const restBytes = length - numberBytes;
+    const slot = slotOf(readWords(view, at + numberBytes, restBytes, this.#words));
     const known = this.#decoded[slot];
-    if (known?.version === version && isSame(known.rest, bytes, at + numberBytes, length - numberBytes)) {
+    if (known?.version === version && known.length === length && startsWith(this.#words, known.words)) {
       const message = { ...known.message };
       message.partitionId = reader.int32();
-      reader.skip(known.rest.length);
+      reader.skip(restBytes);
       return message;
     }
     const message = this.#codec.decode(reader, version) as M;
     // Unknown fields are views of the log's bytes, and would keep all of them in memory.
     const isPlain = message.unknownTaggedFields.length === 0;
-    if (isPlain && reader.remaining === 0 && length <= longestBytes) {
-      this.#decoded[slot] = { version, message, rest: bytes.slice(at + numberBytes, at + length) };
+    if (isPlain && reader.remaining === 0) {
+      this.#decoded[slot] = { version, message, length, words: this.#words.slice(0, Math.ceil(restBytes / 4)) };
     }
     return message;
   }
@@ -116,19 +124,24 @@ function slotOf(hash: number): number {
   return Math.imul(hash, 0x9e37_79b1) >>> Math.clz32(slots - 1);
 }
 
-function hashNodes(nodes: readonly number[] | null | undefined): number {
-  return (nodes?.[0] ?? 0) * 131 + (nodes?.[1] ?? 0);
-}
-
-function hashBytes(bytes: Uint8Array, from: number, to: number): number {
-  let hash = 0;
-  for (let at = from; at < to; at++) hash = (Math.imul(hash, 31) + bytes[at]!) | 0;
+function hashNodes(nodes: readonly number[] | null | undefined, seed: number): number {
+  let hash = seed | 0;
+  if (nodes != null) for (const node of nodes) hash = (Math.imul(hash, 131) + node) | 0;
   return hash;
 }
 
-function isSame(rest: Uint8Array, bytes: Uint8Array, at: number, length: number): boolean {
-  if (rest.length !== length) return false;
-  for (let i = 0; i < length; i++) if (rest[i] !== bytes[at + i]) return false;
+/** Fills `words` from the `length` bytes at `at`, and returns their hash. The last word may overlap the one before. */
+function readWords(view: DataView, at: number, length: number, words: Int32Array): number {
+  let hash = 0;
+  for (let i = 0; 4 * i < length; i++) {
+    words[i] = view.getInt32(at + Math.min(4 * i, length - 4), true);
+    hash = (Math.imul(hash ^ (hash >>> 15), 31) + words[i]) | 0;
+  }
+  return hash;
+}
+
+function startsWith(words: Int32Array, prefix: Int32Array): boolean {
+  for (let i = 0; i < prefix.length; i++) if (words[i] !== prefix[i]) return false;
   return true;
 }
 

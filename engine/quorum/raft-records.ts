@@ -193,7 +193,7 @@ export class MetadataBatchWriter {
    * decoded.
    */
   batch(place: BatchPosition, records: readonly MetadataRecord[], maxBytes: number): Uint8Array | null {
-    const open = this.open(place, Math.min(maxBytes, records.length * usualBytes));
+    const open = this.open(place, new Uint8Array(batchHeaderBytes + Math.min(maxBytes, records.length * usualBytes)));
     try {
       for (const record of records) {
         open.append(record);
@@ -206,9 +206,8 @@ export class MetadataBatchWriter {
     return open.build();
   }
 
-  /** `expectedBytes`: the probable size of the batch. */
-  open(place: BatchPosition, expectedBytes = 0): OpenMetadataBatch {
-    const memory = new Uint8Array(batchHeaderBytes + expectedBytes);
+  /** The batch is built in `memory` if it fits. */
+  open(place: BatchPosition, memory?: Uint8Array): OpenMetadataBatch {
     const builder = new BatchBuilder({ baseOffset: place.baseOffset, partitionLeaderEpoch: place.epoch }, memory);
     let last: MetadataRecord | null = null;
     const codec = this.#codec;

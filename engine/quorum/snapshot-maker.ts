@@ -9,6 +9,8 @@ import type { MetadataRecordCodec } from './metadata-record-codec.ts';
 import { controlBatch, MetadataBatchWriter } from './raft-records.ts';
 import type { SnapshotStore } from './raft-snapshots.ts';
 
+const recordsPerClockRead = 32;
+
 export interface SnapshotContent {
   readonly id: SnapshotId;
   readonly lastTimestampMs: TimestampMs;
@@ -42,6 +44,8 @@ export class SnapshotMaker {
   async write(content: SnapshotContent, cancelled: () => boolean): Promise<boolean> {
     const { id } = content;
     const writer = this.#store.writer(id);
+    // All batches share one buffer, because allocating the size of a large snapshot causes many full collections.
+    const memory = new Uint8Array(2 * metadataLogLimits.snapshotBatchBytes);
     let offset = 0;
     const place = () => ({ baseOffset: offset, epoch: id.epoch, timestampMs: this.#clock.wallMs() });
     try {
@@ -54,7 +58,7 @@ export class SnapshotMaker {
             await writer.abandon();
             return false;
           }
-          const batch = this.#batches.open(place(), metadataLogLimits.snapshotBatchBytes);
+          const batch = this.#batches.open(place(), memory);
           const isLast = this.#fill(batch, records);
           if (batch.count > 0) {
             offset += batch.count;
@@ -75,7 +79,8 @@ export class SnapshotMaker {
   /** @returns whether there are no more records. */
   #fill(batch: { append(record: MetadataRecord): void; readonly sizeBytes: number }, from: Iterator<MetadataRecord>) {
     const endMs = this.#clock.monotonicMs() + metadataLogLimits.snapshotSliceMs;
-    while (batch.sizeBytes < metadataLogLimits.snapshotBatchBytes && this.#clock.monotonicMs() <= endMs) {
+    for (let count = 1; batch.sizeBytes < metadataLogLimits.snapshotBatchBytes; count++) {
+      if (count % recordsPerClockRead === 0 && this.#clock.monotonicMs() > endMs) break;
       const { value, done } = from.next();
       if (done === true) return true;
       batch.append(value);

@@ -99,6 +99,21 @@ export class SharedBytes {
     return this.wordsOf(ref)[((this.startOf(ref) + headerBytes) >> 2) + i];
   }
 
+  /** The index of `value` in a list of int32s, or -1. */
+  indexOfInt32(ref: number, value: number): number {
+    const count = this.int32Count(ref);
+    if (count === 0) return -1;
+    const words = this.wordsOf(ref);
+    const first = (this.startOf(ref) + headerBytes) >> 2;
+    for (let i = 0; i < count; i++) if (words[first + i] === value) return i;
+    return -1;
+  }
+
+  /** Decodes a value of the entry without allocating a view. The caller must check the bounds. */
+  decodeAt<T>(ref: number, positionBytes: number, decode: (bytes: Uint8Array, at: number) => T): T {
+    return decode(this.segmentOf(ref), this.startOf(ref) + headerBytes + positionBytes);
+  }
+
   /** Byte position of the entry's header in its segment. */
   protected startOf(ref: number): number {
     return (ref & this.unitMask) * unitBytes;

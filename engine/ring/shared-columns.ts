@@ -165,6 +165,11 @@ export class SharedTable {
     Atomics.store(this.wordsOf(row), this.baseOf(row) + column, value);
   }
 
+  /** Unlike the other setters, this one may be called by several threads. */
+  setBits(row: number, column: number, bits: number): void {
+    Atomics.or(this.wordsOf(row), this.baseOf(row) + column, bits);
+  }
+
   setInt64(row: number, column: number, value: number): void {
     assert(Number.isSafeInteger(value), 'table: int64 beyond 2^53');
     const index = this.wideIndexOf(row, column);

@@ -113,6 +113,7 @@ function configChanged({ maintenance, cleaner }: FollowingParts): void {
 function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: FollowingParts, delta: ShardDelta) {
   groupTopics.changed(delta.imageOffset, delta.hasNewTopics);
   const { machines } = transactions;
+  const { topics, partitions } = replicas.metadata;
   for (const removed of delta.remove) {
     groups.drop(removed.row);
     machines.drop(removed.row);
@@ -133,9 +134,11 @@ function* applyRows({ replicas, groups, groupTopics, transactions, shareState }:
     yield;
   }
   for (const row of delta.follow) {
-    groups.drop(row);
-    machines.drop(row);
-    shareState.machines.drop(row);
+    if (topics.isInternal(partitions.topicRow(row))) {
+      groups.drop(row);
+      machines.drop(row);
+      shareState.machines.drop(row);
+    }
     replicas.update(row);
     yield;
   }

@@ -37,6 +37,8 @@ export class RealFile implements DiskFile {
   private freshSinceMs = Number.NEGATIVE_INFINITY;
   /** When a read last had to use the pool. */
   private missedMs = Number.NEGATIVE_INFINITY;
+  /** Where the last check of the bytes ahead began, if it found them cached. */
+  private aheadCheckedAtBytes = Number.NEGATIVE_INFINITY;
   closed = false;
   /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
   outlivesClose = false;
@@ -71,10 +73,20 @@ export class RealFile implements DiskFile {
     if (this.changing) return false;
     if (!canQueryPageCache) return recent && this.fd >= 0;
     const isFresh = recent && positionBytes >= this.freshFromBytes && nowMs - this.freshSinceMs <= 2 * freshMs;
-    const aheadBytes = nowMs - this.missedMs <= coldMs ? readAheadBytes : 0;
-    if (this.fd >= 0 && (isFresh || isCached(this.fd, positionBytes, lengthBytes, aheadBytes))) return true;
+    if (this.fd >= 0 && (isFresh || this.isInPageCache(positionBytes, lengthBytes, nowMs))) return true;
     this.missedMs = nowMs;
     return false;
+  }
+
+  private isInPageCache(positionBytes: number, lengthBytes: number, nowMs: number): boolean {
+    if (nowMs - this.missedMs > coldMs) return isCached(this.fd, positionBytes, lengthBytes, 0);
+    // Checking the bytes ahead costs more than the read, so a sequential reader repeats it only now and then.
+    const sinceBytes = positionBytes - this.aheadCheckedAtBytes;
+    const isChecked = sinceBytes > 0 && sinceBytes < readAheadBytes / 4;
+    const isFound = isCached(this.fd, positionBytes, lengthBytes, isChecked ? 1 : readAheadBytes);
+    if (!isFound) this.aheadCheckedAtBytes = Number.NEGATIVE_INFINITY;
+    else if (!isChecked) this.aheadCheckedAtBytes = positionBytes;
+    return isFound;
   }
 
   /** A long scan of a cached file must yield now and then, which it does by sending a read through the pool. */

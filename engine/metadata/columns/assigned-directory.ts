@@ -10,7 +10,7 @@ export function assignedDirectory(
   row: PartitionRow,
   node: NodeId,
 ): DirectoryId | undefined {
-  const index = partitions.replicas(row).indexOf(node);
+  const index = partitions.replicaIndex(row, node);
   return index < 0 ? undefined : partitions.directory(row, index);
 }
 

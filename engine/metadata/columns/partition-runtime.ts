@@ -99,7 +99,22 @@ export class PartitionRuntime {
     return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
   }
 
+  /** Visits the rows from `first` to below `end` that have a log or a future log, or once had one. */
+  forEachRowWithLog(visit: (row: PartitionRow) => void, first: PartitionRow, end: PartitionRow): void {
+    const last = Math.min(end, this.table.capacity);
+    for (let row = first; row < last; row++) {
+      const bits = this.table.readInt32(row & ~31, runtimeColumn.logBitmap) << (row & 31);
+      if (bits === 0) row |= 31;
+      else if (bits < 0) visit(row);
+    }
+  }
+
   // --- called by the owning shard
+
+  private setDirectory(row: PartitionRow, column: number, index: number): void {
+    if (index >= 0) this.table.setBits(row & ~31, runtimeColumn.logBitmap, 1 << (31 - (row & 31)));
+    this.table.setInt32(row, column, ~index);
+  }
 
   /** Publishes the log's end after an append. */
   setEnd(row: PartitionRow, logEndOffset: Offset, highWatermark: Offset, sizeBytes: number): void {
@@ -130,7 +145,7 @@ export class PartitionRuntime {
 
   /** Sets the directory when the log is opened, or -1 when it is removed. */
   setLogDirectory(row: PartitionRow, index: number): void {
-    this.table.setInt32(row, runtimeColumn.logDirectory, ~index);
+    this.setDirectory(row, runtimeColumn.logDirectory, index);
   }
 
   setUnusable(row: PartitionRow, isUnusable: boolean): void {
@@ -150,7 +165,7 @@ export class PartitionRuntime {
     },
   ): void {
     const table = this.table;
-    table.setInt32(row, runtimeColumn.logDirectory, ~log.logDirectory);
+    this.setLogDirectory(row, log.logDirectory);
     table.setInt64(row, runtimeColumn.logStartOffset, log.logStartOffset);
     table.setInt64(row, runtimeColumn.logEndOffset, log.logEndOffset);
     table.setInt64(row, runtimeColumn.highWatermark, log.highWatermark);
@@ -162,7 +177,7 @@ export class PartitionRuntime {
   /** Publishes a future log's progress. Directory -1 means that there is no future log. */
   setFuture(row: PartitionRow, future: FutureLogState): void {
     const table = this.table;
-    table.setInt32(row, runtimeColumn.futureDirectory, ~future.directory);
+    this.setDirectory(row, runtimeColumn.futureDirectory, future.directory);
     table.setInt32(row, runtimeColumn.isPromoting, future.isPromoting ? 1 : 0);
     table.setInt64(row, runtimeColumn.futureEndOffset, future.endOffset);
     table.setInt64(row, runtimeColumn.futureSizeBytes, future.sizeBytes);
@@ -189,7 +204,7 @@ export class PartitionRuntimeRows {
 
   /** Zeroes the row, which represents a partition without a log. */
   clear(row: PartitionRow): void {
-    for (let i = 1; i < this.table.rowWords; i++) this.table.setInt32(row, i, 0);
+    for (let i = 1; i < runtimeColumn.logBitmap; i++) this.table.setInt32(row, i, 0);
   }
 
   describe(): TableDescription {

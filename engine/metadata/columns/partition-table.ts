@@ -105,6 +105,11 @@ export class PartitionTable {
     return this.listContains(this.table.readInt32(row, partitionColumn.replicas), node);
   }
 
+  /** The node's position among the replicas, or -1. */
+  replicaIndex(row: PartitionRow, node: NodeId): number {
+    return this.bytes.indexOfInt32(this.table.readInt32(row, partitionColumn.replicas), node);
+  }
+
   replicas(row: PartitionRow): NodeId[] {
     return this.listAt(this.table.readInt32(row, partitionColumn.replicas));
   }
@@ -141,8 +146,8 @@ export class PartitionTable {
 
   /** The directory of the replica at `index` of the replicas; undefined if the row does not name it. */
   directory(row: PartitionRow, index: number): DirectoryId | undefined {
-    const bytes = this.bytes.view(this.table.readInt32(row, partitionColumn.directories));
-    return 16 * index < bytes.length ? uuidFromBytes(bytes, 16 * index) : undefined;
+    const ref = this.table.readInt32(row, partitionColumn.directories);
+    return 16 * index < this.bytes.lengthOf(ref) ? this.bytes.decodeAt(ref, 16 * index, uuidFromBytes) : undefined;
   }
 
   /** Rows with the same two refs have the same replicas in the same directories. */
@@ -160,14 +165,12 @@ export class PartitionTable {
 
   /** Whether `node` is among the replicas of the list at `ref`, without copying it. */
   listContains(ref: number, node: NodeId): boolean {
-    const count = this.bytes.int32Count(ref);
-    for (let i = 0; i < count; i++) if (this.bytes.int32At(ref, i) === node) return true;
-    return false;
+    return this.bytes.indexOfInt32(ref, node) >= 0;
   }
 
   listAt(ref: number): NodeId[] {
-    const list: NodeId[] = [];
-    for (let i = 0, count = this.bytes.int32Count(ref); i < count; i++) list.push(this.bytes.int32At(ref, i));
+    const list = new Array<NodeId>(this.bytes.int32Count(ref));
+    for (let i = 0; i < list.length; i++) list[i] = this.bytes.int32At(ref, i);
     return list;
   }
 

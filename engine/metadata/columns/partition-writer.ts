@@ -170,7 +170,9 @@ export class PartitionTableWriter extends PartitionTable {
 
   /** Saves the row before a change. Its old lists are released only after it refers to the new ones. */
   private copy(row: PartitionRow): void {
-    for (let i = 1; i < rowWords; i++) this.before[i] = this.table.readInt32(row, i);
+    const words = this.table.wordsOf(row);
+    const base = this.table.baseOf(row);
+    for (let i = 1; i < rowWords; i++) this.before[i] = words[base + i];
   }
 
   /** Releases the row's previous lists, except those still in `kept`. */

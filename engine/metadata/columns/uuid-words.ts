@@ -1,4 +1,4 @@
-import type { Uuid } from '../../base/brands.ts';
+import { type Uuid, zeroUuid } from '../../base/brands.ts';
 import { uuidFromBytes, uuidToBytes } from '../../protocol/uuid.ts';
 
 /** A shared row stores a UUID as four int32s, with its first byte as the first word's most significant. */
@@ -13,10 +13,13 @@ export function uuidOfWords(words: Int32Array, at: number): Uuid {
   return uuidFromBytes(scratch, 0);
 }
 
+const last = { uuid: zeroUuid as Uuid, bytes: new Uint8Array(16) };
+
 /** Returns the UUID's bytes, valid until the next call. Throws for an invalid UUID. */
 export function bytesOfUuid(uuid: Uuid): Uint8Array {
-  uuidToBytes(uuid, scratch, 0);
-  return scratch;
+  if (uuid !== last.uuid) uuidToBytes(uuid, last.bytes, 0);
+  last.uuid = uuid;
+  return last.bytes;
 }
 
 /** IDs are random, except for the version and variant bits in the second and third words, which this hash skips. */

@@ -66,6 +66,11 @@ export class WrittenView {
     return this.#state.partitions.mayLeadAny(topicId, noLeader);
   }
 
+  /** False if every preferred replica of the topic already leads, or is out of sync. */
+  mayBeImbalanced(topicId: TopicId): boolean {
+    return this.#state.partitions.mayBeImbalanced(topicId);
+  }
+
   configs(type: number, name: string): ReadonlyMap<string, string> {
     return this.#state.configs.get(resourceKey(type, name))?.values ?? noValues;
   }

@@ -16,6 +16,7 @@ interface Summary {
   readonly shapes: readonly PartitionShape[] | null;
   /** Includes `noLeader` if any partition is leaderless. */
   readonly leaders: ReadonlySet<NodeId>;
+  readonly isImbalanced: boolean;
 }
 
 /** The committed partitions of one topic: three words and a reference each. */
@@ -50,15 +51,23 @@ export class PartitionBlock {
     return this.#summarize().shapes;
   }
 
+  /** Whether any partition has a preferred replica that is in sync but does not lead. */
+  get isImbalanced(): boolean {
+    return this.#summarize().isImbalanced;
+  }
+
   #summarize(): Summary {
     if (this.#summary !== undefined) return this.#summary;
     const shapes = new Set<PartitionShape>();
     const leaders = new Set<NodeId>();
+    let isImbalanced = false;
     for (let i = 0; i < this.#count; i++) {
       if (shapes.size <= maxShapesCounted) shapes.add(this.#shapes[i]);
       leaders.add(this.leader(i));
+      const { replicas, isr } = this.#shapes[i];
+      isImbalanced ||= this.leader(i) !== replicas[0] && isr.includes(replicas[0]);
     }
-    this.#summary = { shapes: shapes.size > maxShapesCounted ? null : [...shapes], leaders };
+    this.#summary = { shapes: shapes.size > maxShapesCounted ? null : [...shapes], leaders, isImbalanced };
     return this.#summary;
   }
 

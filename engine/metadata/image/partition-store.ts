@@ -68,6 +68,10 @@ export class PartitionStore implements OverlayStore {
     return this.#overlay.has(topicId) || this.#blocks.get(topicId)?.isAnyLedBy(id) !== false;
   }
 
+  mayBeImbalanced(topicId: TopicId): boolean {
+    return this.#overlay.has(topicId) || this.#blocks.get(topicId)?.isImbalanced !== false;
+  }
+
   /** Partitions of the topic as last written. */
   count(topicId: TopicId): number {
     return Math.max(this.#blocks.get(topicId)?.count ?? 0, this.#overlay.get(topicId)?.partitions.length ?? 0);

@@ -41,7 +41,7 @@ export class BatchBuilder {
   #offsetDeltaAt = 0;
   #valueAt = 0;
 
-  /** `memory` is the initial buffer, and must be zeroed. */
+  /** `memory` is the initial buffer, whose contents are overwritten. */
   constructor(options: BatchOptions = {}, memory: Uint8Array = new Uint8Array(firstCapacityBytes)) {
     this.#options = options;
     this.#bytes = memory;

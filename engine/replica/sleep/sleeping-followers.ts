@@ -36,8 +36,6 @@ export class SleepingFollowers {
   private readonly awaitingLeader = new Map<PartitionRow, number>();
   /** Replicas without a log that ask to join the ISR. */
   private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
-  /** Caches the last result, because adjacent partitions mostly have the same replicas and directories. */
-  private lastPlace = { replicas: -1, directories: -1, isGone: false };
   /** Puts an open replica to sleep if possible, which also frees its slot in the queue. */
   private readonly check: (partition: Partition) => void;
   private isPlanned = false;
@@ -193,13 +191,8 @@ export class SleepingFollowers {
   private isEmptyReplica(row: PartitionRow): boolean {
     const { partitions, runtime } = this.replicas.metadata;
     if (runtime.logDirectory(row) !== -1) return false;
-    const { replicas, directories } = partitions.placeRefs(row);
-    if (replicas !== this.lastPlace.replicas || directories !== this.lastPlace.directories) {
-      const { ids } = this.replicas.choice;
-      const isGone = ids.length > 0 && isDirectoryGone(partitions, row, this.nodeId, ids);
-      this.lastPlace = { replicas, directories, isGone };
-    }
-    return !this.lastPlace.isGone;
+    const { ids } = this.replicas.choice;
+    return ids.length === 0 || !isDirectoryGone(partitions, row, this.nodeId, ids);
   }
 
   private isOnWakeList(listener: WakeListener, row: PartitionRow): boolean {
@@ -323,7 +316,7 @@ export class SleepingFollowers {
         this.opening.add(row);
       } else if (listener.state === 'listening') {
         const some = joins.get(listener) ?? [];
-        joins.set(listener, some);
+        if (some.length === 0) joins.set(listener, some);
         const { topicId, partition } = this.nameOf(row);
         some.push({ topicId, partition, leaderEpoch: partitions.leaderEpoch(row) });
       }

@@ -196,9 +196,12 @@ export class PartitionMaintenance {
   private *ownRows(wanted: (row: PartitionRow) => boolean): Generator<void, PartitionRow[]> {
     const { partitions, runtime } = this.replicas.metadata;
     const rows: PartitionRow[] = [];
-    for (let row = 0; row < partitions.rowCount; row++) {
+    const visit = (row: PartitionRow): void => {
       const isOwn = partitions.isLive(row) && runtime.logDirectory(row) >= 0 && this.replicas.owns(row);
       if (isOwn && wanted(row)) rows.push(row);
+    };
+    for (let first = 0; first < partitions.rowCount; first += maintenanceLimits.rowsPerStep) {
+      runtime.forEachRowWithLog(visit, first, first + maintenanceLimits.rowsPerStep);
       yield;
     }
     return rows;

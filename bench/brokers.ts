@@ -29,7 +29,7 @@ export async function startBrokers(options: Options, extra: Readonly<Record<stri
 }
 
 /** Runs a scenario on one node of each broker. */
-export async function overRounds(
+export async function runOnEachBroker(
   details: object,
   properties: Readonly<Record<string, string>>,
   options: Options,
@@ -45,7 +45,7 @@ export async function overRounds(
 }
 
 /** Optional overrides for a broker's environment. */
-export interface Surroundings {
+export interface BrokerSetup {
   readonly logDirectories?: number;
   /** The root of another checkout of Millrace, which is started instead of this one. */
   readonly checkout?: string | undefined;
@@ -56,7 +56,7 @@ export async function startBroker(
   name: 'ours' | 'peer',
   options: Options,
   extra: Readonly<Record<string, string>> = {},
-  { logDirectories, checkout, env }: Surroundings = {},
+  { logDirectories, checkout, env }: BrokerSetup = {},
 ): Promise<Broker> {
   const properties = { ...propertiesOf(name, options), ...extra };
   const files = await writeNodeFiles(logRoot(options.logRoot), properties, logDirectories);

@@ -6,15 +6,15 @@ import { rmSync } from 'node:fs';
 const running = new Map<ChildProcess, string | null>();
 
 export function endWithUs(child: ChildProcess, directory: string | null = null): void {
-  if (running.size === 0) process.once('exit', endAll);
+  if (running.size === 0) process.once('exit', killAll);
   running.set(child, directory);
   child.once('close', () => {
     running.delete(child);
-    if (running.size === 0) process.off('exit', endAll);
+    if (running.size === 0) process.off('exit', killAll);
   });
 }
 
-function endAll(): void {
+function killAll(): void {
   for (const child of running.keys()) child.kill('SIGKILL');
   for (const directory of running.values()) {
     // The process may still create files for a moment before it dies.

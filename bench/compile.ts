@@ -8,15 +8,15 @@ const root = resolve(import.meta.dirname, '..');
 
 /** Returns the path of the executable. */
 export function compile(source: string): string {
-  return compiled(source, '', []);
+  return compileCached(source, '', []);
 }
 
 /** Returns the path of a shared library for loading into other programs. */
 export function compileLibrary(source: string): string {
-  return compiled(source, '.so', ['-shared', '-fPIC', '-ldl']);
+  return compileCached(source, '.so', ['-shared', '-fPIC', '-ldl']);
 }
 
-function compiled(source: string, suffix: string, flags: readonly string[]): string {
+function compileCached(source: string, suffix: string, flags: readonly string[]): string {
   const path = join(root, 'bench', source);
   const digest = digestOf(path);
   const directory = join(root, '.cache/bench');

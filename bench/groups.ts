@@ -1,10 +1,10 @@
 /** Group benchmarks: offset commits per second, and the time until a large group is stable. */
 
 import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { overRounds } from './brokers.ts';
+import { runOnEachBroker } from './brokers.ts';
 import { stableAfterMs } from './load/classic-members.ts';
 import { balancedAfterMs } from './load/consumer-members.ts';
-import { commitFrames, untilCoordinated } from './load/group-client.ts';
+import { commitFrames, waitForCoordinators } from './load/group-client.ts';
 import { runClient } from './load/run-client.ts';
 import { createTopic, deleteTopic } from './load/topics.ts';
 import type { Options } from './options.ts';
@@ -32,7 +32,7 @@ export const groupLoads = {
 export function runCommits(options: Options, progress: Progress): Promise<Measured> {
   const round = async (target: Target, number: number): Promise<Figures> => {
     const topic = await createTopic(target.port, `commits${number}`, 1);
-    await untilCoordinated(target.port, topic, groups);
+    await waitForCoordinators(target.port, topic, groups);
     const result = await runClient(target, await commitFrames(topic, connections, groups), {
       connections,
       threads: Math.min(options.threads, connections),
@@ -50,7 +50,7 @@ export function runCommits(options: Options, progress: Progress): Promise<Measur
       'p99 us': result.latencyUs.p99,
     };
   };
-  return overRounds({ connections, inFlight, groups: groups.length }, {}, options, progress, round);
+  return runOnEachBroker({ connections, inFlight, groups: groups.length }, {}, options, progress, round);
 }
 
 export function runGroup(workload: keyof typeof groupLoads, options: Options, progress: Progress): Promise<Measured> {
@@ -62,7 +62,7 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
     const { port, pid } = target;
     const topic = await createTopic(port, `${workload}${number}`, members);
     const names = Array.from({ length: load.groups }, (_, index) => `${workload}-${number}-${index}`);
-    await untilCoordinated(port, topic, probes);
+    await waitForCoordinators(port, topic, probes);
     const before = cpuSeconds(pid);
     const isClassic = load.protocol === 'classic';
     const stableMs = isClassic
@@ -75,5 +75,5 @@ export function runGroup(workload: keyof typeof groupLoads, options: Options, pr
     const [time, cpu] = [{ 'stable after ms': stableMs }, { 'broker CPU ms': cpuMs }];
     return isClassic ? { ...time, ...cpu } : { ...cpu, ...time };
   };
-  return overRounds({ ...load, members, properties }, properties, options, progress, round);
+  return runOnEachBroker({ ...load, members, properties }, properties, options, progress, round);
 }

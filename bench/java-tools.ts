@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
-import { overRounds } from './brokers.ts';
+import { runOnEachBroker } from './brokers.ts';
 import { batchOf } from './load/batches.ts';
 import { outputOf } from './load/run-program.ts';
 import type { Topic } from './load/topic.ts';
@@ -33,7 +33,7 @@ export function runJavaTool(
   const measure = workload === 'java-produce' ? produceRound : fetchRound;
   // These rounds are long, so one warm-up round is enough.
   const times = { ...options, firstRounds: Math.min(1, options.firstRounds) };
-  return overRounds({ recordBytes }, quickJoin, times, progress, async (target, number) => {
+  return runOnEachBroker({ recordBytes }, quickJoin, times, progress, async (target, number) => {
     const topic = await createTopic(target.port, `java${number}`, options.partitions);
     return measure(target, topic, options).finally(() => deleteTopic(target.port, topic));
   });

@@ -1,6 +1,6 @@
 /** End-to-end latency at a fixed rate, with one producer and one consumer for each partition. */
 import { Histogram } from '../cli/millrace/bench/load/histogram.ts';
-import { overRounds } from './brokers.ts';
+import { runOnEachBroker } from './brokers.ts';
 import { generatorRound, type RoundTimes } from './generator.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
@@ -9,7 +9,7 @@ import type { Figures, Measured } from './report.ts';
 const recordBytes = 1000;
 
 export function runLatency(options: Options, progress: Progress): Promise<Measured> {
-  return overRounds({ rate: options.rate, recordBytes }, {}, options, progress, ({ port }) =>
+  return runOnEachBroker({ rate: options.rate, recordBytes }, {}, options, progress, ({ port }) =>
     latencyRound([port], options),
   );
 }

@@ -14,7 +14,7 @@ import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Rounds } from './report.ts';
-import { joinedRounds, type Measurable, measuredRounds } from './rounds.ts';
+import { type Measurable, measuredRounds, mergeRounds } from './rounds.ts';
 import { startSink } from './sink/sink.ts';
 import type { Target } from './target.ts';
 
@@ -32,25 +32,26 @@ export async function loadRounds(
 ): Promise<Rounds> {
   const batch = await batchOf(load.batch, 0);
   const brokerPlaces = brokers.map(
-    (broker): Place => ({
+    (broker): LoadTarget => ({
       name: broker.target.name,
       run: (round) => brokerRound(broker, load, batch, `bench${round}`, options),
     }),
   );
   const kinds = options.bothSinks ? [false, true] : [options.sinkStores];
   const sinks = kinds.map(
-    (sinkStores): Place => ({ name: 'sink', run: () => sinkRound(load, batch, { ...options, sinkStores }) }),
+    (sinkStores): LoadTarget => ({ name: 'sink', run: () => sinkRound(load, batch, { ...options, sinkStores }) }),
   );
-  const measure = async (place: Place, round: number): Promise<Figures> => figures(await place.run(round), load, batch);
+  const measure = async (place: LoadTarget, round: number): Promise<Figures> =>
+    figures(await place.run(round), load, batch);
   const measured = await measuredRounds([...brokerPlaces, ...(options.sink ? sinks : [])], options, progress, measure);
   if (!options.bothSinks) return measured;
   // The last two sides are the plain sink and the one that stores.
-  const [rounds, withStoringSink] = [-1, -2].map((other) => joinedRounds(measured.bySide.toSpliced(other, 1)).rounds);
+  const [rounds, withStoringSink] = [-1, -2].map((other) => mergeRounds(measured.bySide.toSpliced(other, 1)).rounds);
   return { ...measured, rounds, withStoringSink };
 }
 
 /** A target of the load, named as in the results. */
-interface Place extends Measurable {
+interface LoadTarget extends Measurable {
   readonly run: (round: number) => Promise<Round>;
 }
 
@@ -58,7 +59,7 @@ async function brokerRound(broker: Broker, load: Load, batch: Batch, name: strin
   const { target, files } = broker;
   const topic = await createTopic(target.port, name, load.partitions, load.topicConfigs);
   try {
-    if (load.isFetch) await fillTopic(target.port, topic, batch, batchesOf(load, batch));
+    if (load.isFetch) await fillTopic(target.port, topic, batch, batchCountFor(load, batch));
     return await run(target, await framesOf(load, batch, topic), load, options);
   } finally {
     await deleteTopic(target.port, topic);
@@ -79,7 +80,7 @@ async function sinkRound(load: Load, batch: Batch, options: Options): Promise<Ro
   }
 }
 
-function batchesOf(load: Load, batch: Batch): number {
+function batchCountFor(load: Load, batch: Batch): number {
   const responses = Math.max(4, Math.floor(filledResponses / load.partitions));
   return responses * Math.max(1, Math.floor(fetchedPartitionBytes / batch.bytes.length));
 }
@@ -87,7 +88,7 @@ function batchesOf(load: Load, batch: Batch): number {
 function framesOf(load: Load, batch: Batch, topic: Topic): Promise<FrameSet> {
   const { connections } = load;
   if (!load.isFetch) return produceFrames({ topic, connections, shape: load.batch, acks: load.acks });
-  const batches = batchesOf(load, batch);
+  const batches = batchCountFor(load, batch);
   return fetchFrames({ topic, connections, partitionBytes: fetchedPartitionBytes, batch, batches });
 }
 

@@ -20,12 +20,12 @@ export function isInMemory(directory: string): boolean {
   return statfsSync(directory).type === tmpfsMagic;
 }
 
-export function refuseMemory(disk: string): void {
+export function requireRealDisk(disk: string): void {
   if (isInMemory(disk)) throw new Error(`${disk} is in memory: name a directory on a disk with --disk`);
 }
 
 /** Returns the kinds of storage that `--on` selects. */
-export function placesOf(on: string | undefined): readonly ('memory' | 'disk')[] {
+export function storageKindsOf(on: string | undefined): readonly ('memory' | 'disk')[] {
   if (on === undefined) return ['memory', 'disk'];
   if (on === 'memory' || on === 'disk') return [on];
   throw new Error(`--on is memory or disk, not ${on}`);

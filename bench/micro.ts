@@ -5,7 +5,7 @@ import { runProgram } from './load/run-program.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';
-import { ownRounds } from './rounds.ts';
+import { millraceOnlyRounds } from './rounds.ts';
 
 const program = join(import.meta.dirname, 'micro/main.ts');
 /** The fraction of a round's duration for which each benchmark runs. */
@@ -16,7 +16,7 @@ export async function runMicro(options: Options, progress: Progress): Promise<Me
   if (!options.ours) return null;
   const args = [program, '--json', '--ms', String(options.seconds * 1000 * share)];
   return {
-    ...(await ownRounds(options, progress, () => runProgram(process.execPath, args) as Promise<Figures>)),
+    ...(await millraceOnlyRounds(options, progress, () => runProgram(process.execPath, args) as Promise<Figures>)),
     details: {},
   };
 }

@@ -196,7 +196,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     seconds: Number(values.seconds ?? seconds),
     warmUpSeconds: Number(values['warm-up'] ?? warmUpSeconds),
   });
-  return checked({
+  return validateOptions({
     workloads,
     points: values.point.map(parsePoint),
     full: values.full,
@@ -232,7 +232,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
 }
 
 /** Returns the non-default options. They become part of a result's name, to distinguish it from default runs. */
-export function unusual(options: Options): string[] {
+export function nonDefaultOptions(options: Options): string[] {
   const { connections, inFlight, members, partitions, acks, threads, gather, sinkStores, freshPages, properties } =
     options;
   return [
@@ -280,7 +280,7 @@ export function readCount(name: string, text: string): number {
   return Number(text);
 }
 
-function checked(options: Options): Options {
+function validateOptions(options: Options): Options {
   for (const [name, value] of Object.entries({ ...options, ...options.pointTimes })) {
     if (Number.isNaN(value)) throw new Error(`${name} is not a number`);
   }

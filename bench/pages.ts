@@ -16,7 +16,7 @@ const usedPages = {
 };
 
 /** Adds a low retention limit to the options, unless the logs are on a disk or fresh pages were requested. */
-export function withUsedPages(options: Options): Options {
+export function withLowRetention(options: Options): Options {
   if (options.freshPages || options.isOnDisk) return options;
   return { ...options, properties: { ...usedPages, ...options.properties } };
 }

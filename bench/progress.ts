@@ -15,7 +15,7 @@ export class Progress extends Monitor {
   }
 }
 
-export function showSeconds(seconds: number): string {
+export function formatSeconds(seconds: number): string {
   if (seconds < 100) return `${Math.round(seconds)} s`;
   const minutes = Math.round(seconds / 60);
   return minutes < 100 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;

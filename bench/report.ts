@@ -15,7 +15,7 @@ import type { TargetName } from './target.ts';
 export type Figures = Readonly<Record<string, number>>;
 
 /** Describes a broker's warm-up before the measured rounds. */
-export interface Warmth {
+export interface WarmUpResult {
   readonly seconds: number;
   /** Whether the last three warm-up rounds agreed. */
   readonly isSteady: boolean;
@@ -26,7 +26,7 @@ export interface Warmth {
 export interface Rounds {
   readonly rounds: readonly SideRound[];
   /** Has no entries if the brokers were not warmed up. */
-  readonly warmth?: Readonly<Partial<Record<TargetName, Warmth>>>;
+  readonly warmth?: Readonly<Partial<Record<TargetName, WarmUpResult>>>;
   /** If both sinks were measured, the same rounds paired with the storing sink. They form a separate result. */
   readonly withStoringSink?: readonly SideRound[];
 }

@@ -2,7 +2,7 @@
 import { hasSettled, measureAll, RoundSeries, warmUpAll } from '../cli/millrace/bench/scenarios/rounds.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
-import type { Figures, Rounds, Warmth } from './report.ts';
+import type { Figures, Rounds, WarmUpResult } from './report.ts';
 import type { TargetName } from './target.ts';
 
 /** A measured target, named as in the results. */
@@ -13,7 +13,7 @@ export interface Measurable {
 type Times = Pick<Options, 'rounds'> & Partial<Pick<Options, 'firstRounds' | 'warmSeconds'>>;
 
 /** The first figure of a round decides whether the warm-up is steady. */
-const levelOf = (figures: Figures): number => Object.values(figures)[0];
+const primaryFigure = (figures: Figures): number => Object.values(figures)[0];
 
 /** Rounds with negative numbers are warm-up rounds, which sinks skip. */
 export async function measuredRounds<T extends Measurable>(
@@ -33,7 +33,7 @@ export async function measuredRounds<T extends Measurable>(
           return { figures: await measure(one, round), seconds: (performance.now() - startMs) / 1000 };
         },
         secondsOf: ({ seconds }) => seconds,
-        levelOf: ({ figures }) => levelOf(figures),
+        levelOf: ({ figures }) => primaryFigure(figures),
       }),
   );
   await warmUpAll(series);
@@ -44,11 +44,11 @@ export async function measuredRounds<T extends Measurable>(
       warmth: warmUp === undefined ? {} : { [all[index].name]: { ...warmUp, cold: warmUpRounds[0].figures } },
     }),
   );
-  return { ...joinedRounds(bySide), bySide };
+  return { ...mergeRounds(bySide), bySide };
 }
 
 /** For a scenario of Millrace alone that needs no warm-up. */
-export function ownRounds(
+export function millraceOnlyRounds(
   { rounds }: Times,
   progress: Progress,
   measure: (round: number) => Promise<Figures>,
@@ -56,7 +56,7 @@ export function ownRounds(
   return measuredRounds([{ name: 'ours' }], { rounds }, progress, (_, round) => measure(round));
 }
 
-export function joinedRounds(sides: readonly Rounds[]): Rounds {
+export function mergeRounds(sides: readonly Rounds[]): Rounds {
   return {
     rounds: sides.flatMap(({ rounds }) => rounds),
     warmth: Object.assign({}, ...sides.map(({ warmth }) => warmth)),
@@ -64,8 +64,8 @@ export function joinedRounds(sides: readonly Rounds[]): Rounds {
 }
 
 /** For a warm-up that another program has run. */
-export function warmthOf(rounds: readonly Figures[], seconds: number): Warmth {
-  return { seconds, isSteady: hasSettled(rounds.map(levelOf)), cold: rounds[0] };
+export function warmUpResultOf(rounds: readonly Figures[], seconds: number): WarmUpResult {
+  return { seconds, isSteady: hasSettled(rounds.map(primaryFigure)), cold: rounds[0] };
 }
 
 /** The brokers that the options ask for. */

@@ -5,7 +5,7 @@ import { currentWorkloadName, reportOfLines, type SuiteLine } from '../cli/millr
 import { reportLines } from '../cli/millrace/bench/results/tables.ts';
 import { holdMemory } from './ballast.ts';
 import { exitOnSignals } from './children.ts';
-import { refuseMemory, withMemoryDisk } from './memory-disk.ts';
+import { requireRealDisk, withMemoryDisk } from './memory-disk.ts';
 import { type Options, readOptions, usage } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import { Progress } from './progress.ts';
@@ -29,7 +29,7 @@ export async function runSteps(steps: readonly Step[]): Promise<SuiteLine[]> {
     for (const { name } of steps) process.stdout.write(`${name}\n`);
     return [];
   }
-  for (const { options } of steps) if (options.isOnDisk) refuseMemory(logRoot(options.logRoot));
+  for (const { options } of steps) if (options.isOnDisk) requireRealDisk(logRoot(options.logRoot));
   exitOnSignals();
   using progress = new Progress(process.stderr);
   const startedAt = new Date().toISOString();

@@ -3,7 +3,7 @@ import { runJavaTool } from './java-tools.ts';
 import { runLatency } from './latency.ts';
 import { allPoints, loadOf, type Point, pointName, shortPoints } from './matrix/points.ts';
 import { runMicro } from './micro.ts';
-import { longWorkloads, type Options, unusual, usual, type WorkloadName, workloadNames } from './options.ts';
+import { longWorkloads, nonDefaultOptions, type Options, usual, type WorkloadName, workloadNames } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Measured } from './report.ts';
 import { runShare } from './share/share.ts';
@@ -29,13 +29,13 @@ export function planOf(options: Options): Step[] {
 
 function workloadStep(workload: WorkloadName, options: Options): Step {
   const rate = workload === 'latency' && options.rate !== usual.rate ? [`rate=${options.rate}`] : [];
-  const name = [workload, ...rate, ...unusual(options)].join(' ');
+  const name = [workload, ...rate, ...nonDefaultOptions(options)].join(' ');
   return { name, options, measure: (...args) => runWorkload(workload, ...args) };
 }
 
 function pointStep(point: Point, options: Options): Step {
   // The point itself determines these four options.
-  const others = unusual({
+  const others = nonDefaultOptions({
     ...options,
     connections: null,
     inFlight: null,

@@ -3,7 +3,7 @@ import { startBrokers, stopBrokers } from './brokers.ts';
 import type { Load } from './load/load.ts';
 import { loadRounds } from './load-rounds.ts';
 import type { Options, WorkloadName } from './options.ts';
-import { withUsedPages } from './pages.ts';
+import { withLowRetention } from './pages.ts';
 import type { Counters } from './peer/ours.ts';
 import type { Progress } from './progress.ts';
 import type { Measured, Rounds } from './report.ts';
@@ -37,7 +37,7 @@ export function runThroughput(workload: WorkloadName, options: Options, progress
 }
 
 export async function runLoad(load: Load, options: Options, progress: Progress): Promise<Measured> {
-  const brokers = await startBrokers(load.isFetch ? options : withUsedPages(options));
+  const brokers = await startBrokers(load.isFetch ? options : withLowRetention(options));
   let counters: Counters | null = null;
   let measured: Rounds;
   try {

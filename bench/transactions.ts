@@ -1,5 +1,5 @@
 /** Measures transactions per second, with one record each and with 100 records across ten partitions. */
-import { overRounds } from './brokers.ts';
+import { runOnEachBroker } from './brokers.ts';
 import { createTopic, deleteTopic } from './load/topics.ts';
 import { runTransactions, type TransactionLoad } from './load/transaction-client.ts';
 import type { Options } from './options.ts';
@@ -24,7 +24,7 @@ export function measureTransactions(
   progress: Progress,
 ): Promise<Measured> {
   const details = { ...shapes[workload], producers: options.connections ?? usualProducers };
-  return overRounds(details, {}, options, progress, (target, round) =>
+  return runOnEachBroker(details, {}, options, progress, (target, round) =>
     transactionRound(target, workload, `${workload}${round}`, options),
   );
 }

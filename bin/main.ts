@@ -1,6 +1,6 @@
 /** The broker's process, started by `bin/millrace.js`: from this source, or from the bundle in dist/. */
 
-import { exitStatus, refuse } from '../engine/coordinator/exit.ts';
+import { exitStatus, exitWithError } from '../engine/coordinator/exit.ts';
 import { chooseLogOutput, readSettings, type Settings, sizeThreadPool } from '../engine/coordinator/settings.ts';
 import { bootThreads } from '../engine/coordinator/shard-pool.ts';
 import { StopSignals } from '../engine/coordinator/stop-signals.ts';
@@ -28,6 +28,6 @@ function settingsOf(parameters: readonly string[]): Settings {
   try {
     return readSettings(parameters);
   } catch (error) {
-    return refuse(exitStatus.usage, error);
+    return exitWithError(exitStatus.usage, error);
   }
 }

@@ -1,6 +1,6 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import type { Client } from './client.ts';
-import { type ConfigResource, placeOf } from './describe-configs.ts';
+import { type ConfigResource, targetOf } from './describe-configs.ts';
 import { throwIfError } from './errors.ts';
 
 export interface ConfigChanges {
@@ -26,7 +26,7 @@ export async function alterConfigs(
   const { responses } = await client.call(
     apiKey.IncrementalAlterConfigs,
     { resources, validateOnly },
-    placeOf(resource),
+    targetOf(resource),
   );
   for (const each of responses) throwIfError(each.errorCode, `configs of ${resource.name}`, each.errorMessage);
 }

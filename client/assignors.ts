@@ -16,7 +16,7 @@ export type PartitionCounts = ReadonlyMap<string, number>;
 export const assignors = { range, roundrobin } as const;
 export type AssignorName = keyof typeof assignors;
 
-function inOrder(subscribers: readonly Subscriber[]): Subscriber[] {
+function sortMembers(subscribers: readonly Subscriber[]): Subscriber[] {
   const nameOf = ({ instanceId, memberId }: Subscriber): string => instanceId ?? memberId;
   // Static members come first, as with Apache Kafka.
   return subscribers.toSorted((a, b) => {
@@ -29,7 +29,7 @@ function inOrder(subscribers: readonly Subscriber[]): Subscriber[] {
  * Splits each topic into equal consecutive ranges. The first members get one extra partition if there is a remainder.
  */
 function range(subscribers: readonly Subscriber[], counts: PartitionCounts): PartitionsByMember {
-  const members = inOrder(subscribers);
+  const members = sortMembers(subscribers);
   const assignment = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));
   for (const [topic, count] of counts) {
     const subscribed = members.filter(({ topics }) => topics.includes(topic));
@@ -45,7 +45,7 @@ function range(subscribers: readonly Subscriber[], counts: PartitionCounts): Par
 
 /** Assigns all partitions round-robin, skipping members that do not subscribe to the topic. */
 function roundrobin(subscribers: readonly Subscriber[], counts: PartitionCounts): PartitionsByMember {
-  const members = inOrder(subscribers);
+  const members = sortMembers(subscribers);
   const assignment = new Map(members.map(({ memberId }) => [memberId, [] as TopicPartition[]]));
   let turn = 0;
   for (const [topic, count] of [...counts].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -32,13 +32,13 @@ export class Attempts {
     return monotonicMs() - this.startMs;
   }
 
-  get leftMs(): number {
+  get remainingMs(): number {
     return Math.max(0, this.endMs - monotonicMs());
   }
 
   /** The remaining time, capped at the request timeout. */
   get requestTimeoutMs(): number {
-    return Math.max(1, Math.min(this.leftMs, this.settings.requestTimeoutMs));
+    return Math.max(1, Math.min(this.remainingMs, this.settings.requestTimeoutMs));
   }
 
   /**
@@ -48,7 +48,7 @@ export class Attempts {
     const { retryBackoffMs, retryBackoffMaxMs } = this.settings;
     const plainMs = Math.min(retryBackoffMaxMs, retryBackoffMs * 2 ** Math.min(this.failures++, 20));
     const waitMs = plainMs * (1 - jitter + 2 * jitter * Math.random());
-    if (waitMs >= this.leftMs) return false;
+    if (waitMs >= this.remainingMs) return false;
     await sleep(waitMs, undefined, { signal: this.signal }).catch((cause) => {
       throw new NoResponse('closed', 'the client was closed', { cause });
     });

@@ -29,11 +29,11 @@ export interface BrokerCallOptions {
 /** A connection with negotiated API versions, so that callers need not specify one. */
 export class KnownBroker {
   readonly connection: ClientConnection;
-  private readonly served: ReadonlyMap<number, VersionRange>;
+  private readonly supportedVersions: ReadonlyMap<number, VersionRange>;
 
   private constructor(connection: ClientConnection, served: ReadonlyMap<number, VersionRange>) {
     this.connection = connection;
-    this.served = served;
+    this.supportedVersions = served;
   }
 
   /** Throws NoResponse or KafkaError. */
@@ -43,9 +43,12 @@ export class KnownBroker {
       const { authenticate, forwardedAddress = emptyBytes } = options;
       // ApiVersions comes first: the broker needs the forwarded address before authentication can fail, and SASL is
       // versioned too.
-      const { apiKeys } = await askVersions(connection, forwardedAddress.length > 0 ? forwardedAddress : undefined);
+      const { apiKeys } = await fetchApiVersions(
+        connection,
+        forwardedAddress.length > 0 ? forwardedAddress : undefined,
+      );
       const broker = new KnownBroker(connection, new Map(apiKeys.map((range) => [range.apiKey, range])));
-      const saslVersion = broker.served.get(keys.SaslAuthenticate)?.maxVersion;
+      const saslVersion = broker.supportedVersions.get(keys.SaslAuthenticate)?.maxVersion;
       if (authenticate !== undefined) await connection.authenticate(authenticate, saslVersion);
       return broker;
     } catch (error) {
@@ -55,13 +58,13 @@ export class KnownBroker {
   }
 
   serves(apiKey: number): boolean {
-    return this.served.has(apiKey);
+    return this.supportedVersions.has(apiKey);
   }
 
   /** The highest version that both sides support. Throws KafkaError (UNSUPPORTED_VERSION) if there is none. */
   versionOf(apiKey: number, newestVersion = Number.POSITIVE_INFINITY): number {
     const row = apiRow(apiKey)!;
-    const served = this.served.get(apiKey);
+    const served = this.supportedVersions.get(apiKey);
     const version = Math.min(row.stableMaxVersion, served?.maxVersion ?? -1, newestVersion);
     if (version >= Math.max(row.schemaMinVersion, served?.minVersion ?? 0)) return version;
     const serves =
@@ -85,20 +88,23 @@ export class KnownBroker {
 }
 
 /** A broker that does not support the request version responds in version 0 with its supported range. */
-async function askVersions(connection: ClientConnection, forwardedAddress?: Uint8Array): Promise<ApiVersionsResponse> {
+async function fetchApiVersions(
+  connection: ClientConnection,
+  forwardedAddress?: Uint8Array,
+): Promise<ApiVersionsResponse> {
   const newest = apiRow(keys.ApiVersions)!.stableMaxVersion;
-  const first = await askVersionsIn(connection, newest, forwardedAddress);
-  if (first.errorCode !== errorCode.UNSUPPORTED_VERSION) return accepted(connection, first);
+  const first = await sendApiVersions(connection, newest, forwardedAddress);
+  if (first.errorCode !== errorCode.UNSUPPORTED_VERSION) return requireSuccess(connection, first);
   const known = first.apiKeys.find(({ apiKey }) => apiKey === keys.ApiVersions)?.maxVersion ?? 0;
-  return accepted(connection, await askVersionsIn(connection, Math.min(known, newest), forwardedAddress));
+  return requireSuccess(connection, await sendApiVersions(connection, Math.min(known, newest), forwardedAddress));
 }
 
-function accepted(connection: ClientConnection, response: ApiVersionsResponse): ApiVersionsResponse {
+function requireSuccess(connection: ClientConnection, response: ApiVersionsResponse): ApiVersionsResponse {
   throwIfError(response.errorCode, `${connection.peer}, ApiVersions`);
   return response;
 }
 
-async function askVersionsIn(
+async function sendApiVersions(
   connection: ClientConnection,
   version: number,
   forwardedAddress: Uint8Array | undefined,

@@ -96,10 +96,10 @@ export class Client implements AsyncDisposable {
         const timeoutMs = attempts.requestTimeoutMs;
         const response = await broker.call(apiKey, request, { newestVersion, timeoutMs });
         if (!isMisdirected(options, response)) return response;
-        this.forget(options);
+        this.invalidate(options);
         if (!(await attempts.another())) return response;
       } catch (error) {
-        this.forget(options);
+        this.invalidate(options);
         await attempts.backOffOrThrow(error, isRepeatable);
       }
     }
@@ -134,33 +134,33 @@ export class Client implements AsyncDisposable {
     const cluster = this.cluster;
     let id = node;
     if (leaderOf !== undefined) id = await cluster.leaderOf(leaderOf);
-    else if (coordinatorOf !== undefined) id = await cluster.coordinatorOf(...coordinated(coordinatorOf));
+    else if (coordinatorOf !== undefined) id = await cluster.coordinatorOf(...coordinatorKeyOf(coordinatorOf));
     else if (controller === true) id = await cluster.controller();
     return id === undefined ? cluster.anyNode() : cluster.connections.to(await cluster.addressOf(id));
   }
 
-  private forget({ leaderOf, coordinatorOf, controller }: Target): void {
+  private invalidate({ leaderOf, coordinatorOf, controller }: Target): void {
     if (leaderOf !== undefined) this.cluster.forgetTopic(leaderOf.topic);
-    if (coordinatorOf !== undefined) this.cluster.forgetCoordinator(...coordinated(coordinatorOf));
-    if (controller === true) this.cluster.forgetController();
+    if (coordinatorOf !== undefined) this.cluster.invalidateCoordinator(...coordinatorKeyOf(coordinatorOf));
+    if (controller === true) this.cluster.invalidateController();
   }
 }
 
-function coordinated(of: NonNullable<Target['coordinatorOf']>): ['group' | 'transaction', string] {
+function coordinatorKeyOf(of: NonNullable<Target['coordinatorOf']>): ['group' | 'transaction', string] {
   return 'group' in of ? ['group', of.group] : ['transaction', of.transaction];
 }
 
 function isMisdirected(target: Target, response: object): boolean {
   const kinds = Object.keys(misdirected) as (keyof Target)[];
-  return kinds.some((kind) => target[kind] !== undefined && refusedWith(response, misdirected[kind]));
+  return kinds.some((kind) => target[kind] !== undefined && hasErrorCode(response, misdirected[kind]));
 }
 
 /** Whether a response contains one of the error codes at any depth. */
-function refusedWith(response: unknown, codes: ReadonlySet<number>): boolean {
+function hasErrorCode(response: unknown, codes: ReadonlySet<number>): boolean {
   if (codes.size === 0 || typeof response !== 'object' || response === null || response instanceof Uint8Array)
     return false;
-  if (Array.isArray(response)) return response.some((each) => refusedWith(each, codes));
+  if (Array.isArray(response)) return response.some((each) => hasErrorCode(each, codes));
   return Object.entries(response).some(([name, value]) =>
-    name === 'errorCode' ? codes.has(value as number) : refusedWith(value, codes),
+    name === 'errorCode' ? codes.has(value as number) : hasErrorCode(value, codes),
   );
 }

@@ -60,7 +60,7 @@ export class KnownCluster implements AsyncDisposable {
   /** For metadata and calls. */
   readonly connections: ClientConnections;
   /** Whether the client bootstraps from controllers, which serve no topic metadata. */
-  readonly isOfControllers: boolean;
+  readonly usesBootstrapControllers: boolean;
   private readonly bootstrap: readonly Address[];
   private readonly tls: (() => Promise<TlsClient>) | undefined;
   private readonly authenticate: SaslClients | undefined;
@@ -80,7 +80,7 @@ export class KnownCluster implements AsyncDisposable {
     }
     const given = Object.entries(settings).filter(([, value]) => value !== undefined);
     this.settings = { ...defaultSettings, ...Object.fromEntries(given) };
-    this.isOfControllers = bootstrapControllers !== undefined;
+    this.usesBootstrapControllers = bootstrapControllers !== undefined;
     this.authenticate = authenticate;
     this.tls = tls && memoizeAsync(async () => new TlsClient(await tls()));
     this.bootstrap = parseAddresses(bootstrap ?? bootstrapControllers ?? '');
@@ -145,8 +145,8 @@ export class KnownCluster implements AsyncDisposable {
 
   /** The broker IDs, or the controller IDs if the client bootstraps from controllers. */
   async readNodes(): Promise<readonly number[]> {
-    if (this.isOfControllers) this.takeControllers(await this.describeControllers());
-    else this.takeBrokers(await this.readMetadata([]));
+    if (this.usesBootstrapControllers) this.updateControllers(await this.describeControllers());
+    else this.updateBrokers(await this.readMetadata([]));
     return [...this.nodes.keys()];
   }
 
@@ -157,7 +157,7 @@ export class KnownCluster implements AsyncDisposable {
     throw new KafkaError(errorCode.NOT_CONTROLLER, 'the cluster', 'no controller is active at present');
   }
 
-  forgetController(): void {
+  invalidateController(): void {
     this.controllerId = -1;
   }
 
@@ -170,8 +170,8 @@ export class KnownCluster implements AsyncDisposable {
     const topics = names === null ? null : names.map((name) => ({ name, topicId: zeroUuid }));
     const response = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
     throwIfError(response.errorCode, 'Metadata');
-    this.takeBrokers(response);
-    for (const topic of response.topics) this.takeTopic(topic);
+    this.updateBrokers(response);
+    for (const topic of response.topics) this.updateTopic(topic);
     return response;
   }
 
@@ -181,7 +181,7 @@ export class KnownCluster implements AsyncDisposable {
       cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
     const cached = this.topics.get(name);
     if (isFresh(cached)) return cached.topic;
-    const errors = await this.gather(name, creates);
+    const errors = await this.batchLookup(name, creates);
     const read = this.topics.get(name);
     if (isFresh(read)) return read.topic;
     throw new KafkaError(errors.get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`);
@@ -225,12 +225,12 @@ export class KnownCluster implements AsyncDisposable {
     return found.nodeId;
   }
 
-  forgetCoordinator(kind: CoordinatorKind, key: string): void {
+  invalidateCoordinator(kind: CoordinatorKind, key: string): void {
     this.coordinators.delete(`${kind} ${key}`);
   }
 
   /** Batches concurrent topic lookups into one request. */
-  private gather(name: string, creates: boolean): Promise<ReadonlyMap<string, number>> {
+  private batchLookup(name: string, creates: boolean): Promise<ReadonlyMap<string, number>> {
     let lookUp = this.lookUps.get(creates);
     if (lookUp === undefined) {
       const names = new Set<string>();
@@ -246,13 +246,13 @@ export class KnownCluster implements AsyncDisposable {
     return lookUp.errors;
   }
 
-  private takeBrokers({ brokers, controllerId }: MetadataResponse): void {
+  private updateBrokers({ brokers, controllerId }: MetadataResponse): void {
     this.nodes.clear();
     for (const { nodeId, host, port } of brokers) this.nodes.set(nodeId, { host, port });
     this.controllerId = controllerId;
   }
 
-  private takeControllers({ brokers, controllerId }: DescribeClusterResponse): void {
+  private updateControllers({ brokers, controllerId }: DescribeClusterResponse): void {
     this.nodes.clear();
     for (const { brokerId, host, port } of brokers) this.nodes.set(brokerId, { host, port });
     this.controllerId = controllerId;
@@ -266,7 +266,7 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /** A lagging broker may report a stale leader, so the higher leader epoch wins. */
-  private takeTopic({ errorCode: code, name, topicId, isInternal, partitions }: MetadataResponseTopic): void {
+  private updateTopic({ errorCode: code, name, topicId, isInternal, partitions }: MetadataResponseTopic): void {
     if (name === null) return;
     if (code !== errorCode.NONE) {
       this.topics.delete(name);

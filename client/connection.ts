@@ -6,7 +6,7 @@ import { FrameAssembler } from '../engine/protocol/frame-assembler.ts';
 import { Reader } from '../engine/protocol/reader.ts';
 import { requestHead } from '../engine/protocol/request-head.ts';
 import { Writer } from '../engine/protocol/writer.ts';
-import { type AskBroker, authenticate, renewalMs } from '../engine/security/sasl/authenticate.ts';
+import { authenticate, renewalMs, type SendToBroker } from '../engine/security/sasl/authenticate.ts';
 import { SaslRejection } from '../engine/security/sasl/exchange.ts';
 import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
 import { type Address, addressText } from './addresses.ts';
@@ -45,7 +45,7 @@ const idleMs = 540_000;
 /** Longer sessions outlast their connections, so they need no renewal. */
 const longestTimerMs = 2 ** 31 - 1;
 
-interface Waiting {
+interface InFlightRequest {
   readonly correlationId: number;
   readonly apiKey: number;
   readonly version: number;
@@ -66,13 +66,13 @@ export class ClientConnection implements AsyncDisposable {
   private readonly host: string;
   private readonly socket: Socket;
   private readonly options: ConnectionOptions;
-  private readonly waiting = new Fifo<Waiting>();
+  private readonly inFlight = new Fifo<InFlightRequest>();
   private readonly frames: FrameAssembler;
   private correlationId = 0;
-  private end: NoResponse | null = null;
+  private closeError: NoResponse | null = null;
   /** Set during re-authentication, which other requests wait for. */
-  private renewed: Promise<void> | null = null;
-  private renewal: NodeJS.Timeout | undefined;
+  private reauthentication: Promise<void> | null = null;
+  private reauthenticationTimer: NodeJS.Timeout | undefined;
   private drain: Promise<void> | null = null;
 
   /** Wraps a socket that is already connected to `address`. */
@@ -83,11 +83,11 @@ export class ClientConnection implements AsyncDisposable {
     this.peer = addressText(address);
     const keptBytes = options.reusesMemory === true ? options.maxResponseBytes : 0;
     // Copy the frame if more responses are pending, because the next could overwrite it before the caller reads it.
-    const own = (frame: Uint8Array) => (keptBytes > 0 && this.waiting.length > 1 ? frame.slice() : frame);
-    this.frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.received(own(frame)), { keptBytes });
-    socket.on('data', (bytes) => this.take(bytes));
+    const own = (frame: Uint8Array) => (keptBytes > 0 && this.inFlight.length > 1 ? frame.slice() : frame);
+    this.frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.onFrame(own(frame)), { keptBytes });
+    socket.on('data', (bytes) => this.onData(bytes));
     socket.setTimeout(idleMs, () => {
-      if (this.waiting.length === 0) this.fail('disconnected', 'the connection was closed after being idle');
+      if (this.inFlight.length === 0) this.fail('disconnected', 'the connection was closed after being idle');
     });
     socket.on('error', (error) => this.fail('disconnected', `the connection failed: ${error.message}`, error));
     this.closed = new Promise((resolve) => {
@@ -106,7 +106,7 @@ export class ClientConnection implements AsyncDisposable {
       const onread = {
         buffer: () => connection?.frames.receiveBuffer(sharedReadBuffer.length) ?? sharedReadBuffer,
         callback: (length: number, buffer: Uint8Array): boolean => {
-          if (buffer === sharedReadBuffer) connection!.take(buffer.subarray(0, length));
+          if (buffer === sharedReadBuffer) connection!.onData(buffer.subarray(0, length));
           else connection!.frames.landed(length);
           return true;
         },
@@ -118,7 +118,7 @@ export class ClientConnection implements AsyncDisposable {
         socket.destroy();
         reject(error);
       };
-      const refused = (error: NodeJS.ErrnoException): void => fail(noConnection(address, error));
+      const refused = (error: NodeJS.ErrnoException): void => fail(connectError(address, error));
       const late = (): void => {
         const why = `${addressText(address)} cannot be reached: no response in ${options.connectTimeoutMs} ms`;
         fail(new NoResponse('unreachable', why));
@@ -141,7 +141,7 @@ export class ClientConnection implements AsyncDisposable {
   }
 
   get isClosed(): boolean {
-    return this.end !== null;
+    return this.closeError !== null;
   }
 
   /**
@@ -150,22 +150,22 @@ export class ClientConnection implements AsyncDisposable {
    */
   async authenticate(clients: SaslClients, maxVersion?: number): Promise<void> {
     const { requestTimeoutMs } = this.options;
-    const ask: AskBroker = (apiKey, version, body) => this.exchangeNow(apiKey, version, body, requestTimeoutMs);
+    const ask: SendToBroker = (apiKey, version, body) => this.exchangeNow(apiKey, version, body, requestTimeoutMs);
     try {
       const sessionMs = await authenticate(ask, await clients(this.host), maxVersion);
       const renewAfterMs = renewalMs(sessionMs, Math.random());
-      if (renewAfterMs > longestTimerMs || this.end !== null) return;
-      this.renewal = setTimeout(() => this.renew(clients), renewAfterMs).unref();
+      if (renewAfterMs > longestTimerMs || this.closeError !== null) return;
+      this.reauthenticationTimer = setTimeout(() => this.reauthenticate(clients), renewAfterMs).unref();
     } catch (error) {
       if (error instanceof SaslRejection) throw new KafkaError(error.errorCode, `${this.peer}, SASL`, error.message);
       throw error;
     }
   }
 
-  private renew(clients: SaslClients): void {
-    this.renewed = this.authenticate(clients).then(
+  private reauthenticate(clients: SaslClients): void {
+    this.reauthentication = this.authenticate(clients).then(
       () => {
-        this.renewed = null;
+        this.reauthentication = null;
       },
       (error: Error) => this.fail('disconnected', `the session could not be renewed: ${error.message}`, error),
     );
@@ -180,7 +180,7 @@ export class ClientConnection implements AsyncDisposable {
   ): Promise<ResponseOf<Key>> {
     const known = codecsOf(apiKey);
     const codecs = known instanceof Promise ? await known : known;
-    const body = await this.exchange(apiKey, version, encoded(codecs, request, version).segments(), timeoutMs);
+    const body = await this.exchange(apiKey, version, encodeRequest(codecs, request, version).segments(), timeoutMs);
     try {
       return codecs.response.decode(new Reader(body), version) as ResponseOf<Key>;
     } catch (cause) {
@@ -196,16 +196,16 @@ export class ClientConnection implements AsyncDisposable {
     body: RequestBody,
     timeoutMs = this.options.requestTimeoutMs,
   ): Promise<Uint8Array> {
-    if (this.renewed === null) return this.exchangeNow(apiKey, version, body, timeoutMs);
-    return this.renewed.then(() => this.exchangeNow(apiKey, version, body, timeoutMs));
+    if (this.reauthentication === null) return this.exchangeNow(apiKey, version, body, timeoutMs);
+    return this.reauthentication.then(() => this.exchangeNow(apiKey, version, body, timeoutMs));
   }
 
   private exchangeNow(apiKey: number, version: number, body: RequestBody, timeoutMs: number): Promise<Uint8Array> {
-    if (this.end !== null) return Promise.reject(this.end);
+    if (this.closeError !== null) return Promise.reject(this.closeError);
     return new Promise((resolve, reject) => {
       const correlationId = this.write(apiKey, version, body);
       const late = (): void => this.fail('timeout', `did not respond to ${apiName(apiKey)} in ${timeoutMs} ms`);
-      this.waiting.push({ correlationId, apiKey, version, timer: setTimeout(late, timeoutMs), resolve, reject });
+      this.inFlight.push({ correlationId, apiKey, version, timer: setTimeout(late, timeoutMs), resolve, reject });
     });
   }
 
@@ -213,13 +213,13 @@ export class ClientConnection implements AsyncDisposable {
   async post<Key extends ApiKey>(apiKey: Key, version: number, request: RequestOf<Key>): Promise<void> {
     const known = codecsOf(apiKey);
     const codecs = known instanceof Promise ? await known : known;
-    await this.postEncoded(apiKey, version, encoded(codecs, request, version).toBytes());
+    await this.postEncoded(apiKey, version, encodeRequest(codecs, request, version).toBytes());
   }
 
   /** Like `post`, for an encoded body. */
   async postEncoded(apiKey: number, version: number, body: RequestBody): Promise<void> {
-    if (this.renewed !== null) await this.renewed;
-    if (this.end !== null) throw this.end;
+    if (this.reauthentication !== null) await this.reauthentication;
+    if (this.closeError !== null) throw this.closeError;
     this.write(apiKey, version, body);
   }
 
@@ -261,8 +261,8 @@ export class ClientConnection implements AsyncDisposable {
     return correlationId;
   }
 
-  private take(bytes: Uint8Array): void {
-    if (this.end !== null || this.frames.take(bytes)) return;
+  private onData(bytes: Uint8Array): void {
+    if (this.closeError !== null || this.frames.take(bytes)) return;
     const { maxResponseBytes } = this.options;
     this.fail(
       'malformed',
@@ -270,8 +270,8 @@ export class ClientConnection implements AsyncDisposable {
     );
   }
 
-  private received(frame: Uint8Array): void {
-    const first = this.waiting.first;
+  private onFrame(frame: Uint8Array): void {
+    const first = this.inFlight.first;
     const reader = new Reader(frame);
     const correlationId = reader.int32();
     if (first?.correlationId !== correlationId) {
@@ -279,7 +279,7 @@ export class ClientConnection implements AsyncDisposable {
       this.fail('malformed', `sent a response to request ${correlationId}, but ${expected}`);
       return;
     }
-    this.waiting.shift();
+    this.inFlight.shift();
     clearTimeout(first.timer);
     try {
       if (apiRow(first.apiKey)?.responseHeaderVersion(first.version) === 1) reader.skipTags();
@@ -292,25 +292,25 @@ export class ClientConnection implements AsyncDisposable {
 
   /** Fails all pending calls. Only the first failure takes effect. */
   private fail(reason: NoResponse['reason'], what: string, cause?: Error): void {
-    if (this.end !== null) return;
-    clearTimeout(this.renewal);
-    this.end = new NoResponse(reason, `${this.peer}: ${what}`, { cause });
+    if (this.closeError !== null) return;
+    clearTimeout(this.reauthenticationTimer);
+    this.closeError = new NoResponse(reason, `${this.peer}: ${what}`, { cause });
     this.socket.destroy();
-    for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) {
+    for (let next = this.inFlight.shift(); next !== undefined; next = this.inFlight.shift()) {
       clearTimeout(next.timer);
-      next.reject(this.end);
+      next.reject(this.closeError);
     }
   }
 }
 
-function encoded({ request: codec }: ApiCodecs, request: object, version: number): Writer {
+function encodeRequest({ request: codec }: ApiCodecs, request: object, version: number): Writer {
   const writer = new Writer();
   codec.encode(writer, request, version);
   return writer;
 }
 
 /** Distinguishes network errors, which are retriable, from untrusted certificates, which are not. */
-function noConnection(address: Address, cause: NodeJS.ErrnoException): NoResponse {
+function connectError(address: Address, cause: NodeJS.ErrnoException): NoResponse {
   const where = addressText(address);
   if (cause.syscall !== undefined || cause.code === 'ECONNRESET') {
     return new NoResponse('unreachable', `${where} cannot be reached: ${cause.code ?? cause.message}`, { cause });

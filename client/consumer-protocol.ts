@@ -9,7 +9,7 @@ import {
 } from '../engine/protocol/generated/consumer-protocol-subscription.js';
 import { Reader } from '../engine/protocol/reader.ts';
 import { Writer } from '../engine/protocol/writer.ts';
-import { byTopic } from './ask-leaders.ts';
+import { byTopic } from './call-leaders.ts';
 import type { TopicPartition } from './cluster.ts';
 
 /** Version 0 suffices for eager rebalancing. Later versions only append fields, so it can decode them too. */

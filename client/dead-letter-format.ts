@@ -8,7 +8,7 @@ import { delayHeader } from '../engine/protocol/delay-headers.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
 import type { PartitionOffset } from './delete-records.ts';
-import type { NamedHeader, ReadRecord } from './read-records.ts';
+import type { ConsumerRecord, NamedHeader } from './read-records.ts';
 import { readStored } from './read-stored.ts';
 
 /** A position in a dead-letter topic. */
@@ -90,15 +90,20 @@ export const isTopicName = (name: string): boolean => /^[\w.-]{1,249}$/.test(nam
 const decoder = new TextDecoder();
 const ofBrokers: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), ...Object.values(delayHeader)]);
 
-export const ownHeaders = ({ headers }: ReadRecord): NamedHeader[] => headers.filter(({ key }) => !ofBrokers.has(key));
+export const ownHeaders = ({ headers }: ConsumerRecord): NamedHeader[] =>
+  headers.filter(({ key }) => !ofBrokers.has(key));
 
-function letterOf(record: ReadRecord): StoredLetter {
+function letterOf(record: ConsumerRecord): StoredLetter {
   const text = (name: string): string | null => {
     const value = record.headers.findLast(({ key }) => key === name)?.value ?? null;
     return value === null ? null : decoder.decode(value);
   };
   const group = text(deadLetterHeader.group);
-  const source = placeOf(text(deadLetterHeader.topic), text(deadLetterHeader.partition), text(deadLetterHeader.offset));
+  const source = parsePartitionOffset(
+    text(deadLetterHeader.topic),
+    text(deadLetterHeader.partition),
+    text(deadLetterHeader.offset),
+  );
   const retryPlace = text(delayHeader.retryPlace);
   const [retryTopic = null, retryPartition = null, retryOffset = null] = retryPlace?.split('/', 3) ?? [];
   const { topic, partition, offset, timestampMs, key, value } = record;
@@ -118,7 +123,7 @@ function letterOf(record: ReadRecord): StoredLetter {
     origin,
     deliveryCount: numberOf(text(deadLetterHeader.deliveryCount)),
     message: text(deadLetterHeader.message),
-    retrySource: placeOf(retryTopic, retryPartition, retryOffset),
+    retrySource: parsePartitionOffset(retryTopic, retryPartition, retryOffset),
     target: retryTopic ?? source?.topic ?? null,
     hasRecord: key !== null || value !== null || retryPlace !== null,
     fingerprint: fingerprintOf(origin, content),
@@ -127,7 +132,7 @@ function letterOf(record: ReadRecord): StoredLetter {
 
 const numberOf = (text: string | null): number | null => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : null);
 
-function placeOf(
+function parsePartitionOffset(
   topic: string | null,
   partitionText: string | null,
   offsetText: string | null,

@@ -11,7 +11,7 @@ import type { KnownTopic } from './cluster.ts';
 import { lettersIn, type StoredLetter } from './dead-letter-format.ts';
 import type { LetterSources } from './dead-letter-sources.ts';
 import { readStored } from './read-stored.ts';
-import type { PlacedRecord } from './transaction-writer.ts';
+import type { PartitionedRecord } from './transaction-writer.ts';
 
 export const replaysTopic = '_millrace_replays';
 
@@ -99,7 +99,7 @@ export class ReplayNotes {
   }
 
   /** The notes that a replay writes. An older release's note is kept, because it may be another letter's only note. */
-  recordsOf(letter: StoredLetter, target: string): PlacedRecord[] {
+  recordsOf(letter: StoredLetter, target: string): PartitionedRecord[] {
     const old = this.byOrigin.get(letter.origin);
     return this.keysOf(letter).flatMap((key) => (key === old?.key ? [] : noteRecord(key, target)));
   }
@@ -130,7 +130,7 @@ export class ReplayNotes {
 }
 
 /** A null target produces a tombstone. */
-export function noteRecord(key: string, target: string | null): PlacedRecord {
+export function noteRecord(key: string, target: string | null): PartitionedRecord {
   const value = target === null ? null : encoder.encode(target);
   return { topic: replaysTopic, partition: 0, key: encoder.encode(key), value, headers: [hasLetterNote] };
 }

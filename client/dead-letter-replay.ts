@@ -1,14 +1,14 @@
 /** Replays dead letters exactly once, and purges them. All functions throw KafkaError, NoResponse or RangeError. */
 import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import { type DeadLetterPosition, letterAt, lettersOf, type StoredLetter, sizeOfRecord } from './dead-letter-format.ts';
 import { noteRecord, replaysTopic } from './dead-letter-notes.ts';
-import { Duplicates, LetterSources } from './dead-letter-sources.ts';
+import { DuplicateDetector, LetterSources } from './dead-letter-sources.ts';
 import { isInternalName, ReplayTargets } from './dead-letter-targets.ts';
-import { enableKey, readReplays, takesDeadLetters } from './dead-letters.ts';
+import { acceptsDeadLetters, enableKey, readReplays } from './dead-letters.ts';
 import { KafkaError } from './errors.ts';
-import { type PlacedRecord, TransactionWriter } from './transaction-writer.ts';
+import { type PartitionedRecord, TransactionWriter } from './transaction-writer.ts';
 
 export interface ReplayOptions {
   /** The letters to replay. Defaults to all. */
@@ -39,13 +39,13 @@ export interface ReplayOutcome {
   readonly targets: { readonly topic: string; count: number }[];
 }
 
-interface Pending {
+interface PendingReplay {
   readonly place: DeadLetterPosition;
-  readonly record: PlacedRecord;
-  readonly notes: readonly PlacedRecord[];
+  readonly record: PartitionedRecord;
+  readonly notes: readonly PartitionedRecord[];
 }
 
-type Routed = PlacedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
+type RouteResult = PartitionedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
 
 /** Shared by all replays, so that a new replay fences one in progress and no letter is sent twice. */
 const transactionalId = 'millrace-dlq-replay';
@@ -80,8 +80,8 @@ export async function replayDeadLetters(
   const places = new Map(only?.map((place) => [`${place.partition}:${place.offset}`, place]));
   for (const place of places.values()) chosen.push(await letterAt(client, topic, place));
   const outcome: ReplayOutcome = { replayed: 0, alreadyReplayed: 0, gone: [], skipped: [], targets: [] };
-  const duplicates = new Duplicates(sources);
-  const pending: Pending[] = [];
+  const duplicates = new DuplicateDetector(sources);
+  const pending: PendingReplay[] = [];
   let bytes = 0;
   const flush = async (): Promise<void> => {
     const byPartition = Map.groupBy(pending.splice(0), ({ record }) => partitionName(record));
@@ -119,7 +119,7 @@ async function route(
   sources: LetterSources,
   targets: ReplayTargets,
   { to, ignoreTimestamps }: ReplayOptions,
-): Promise<Routed> {
+): Promise<RouteResult> {
   const { target, hasRecord, retryTopic } = letter;
   const topic = to ?? target;
   if (topic === null) return { list: 'gone', reason: 'the dead letter names no topic; specify one with --to' };
@@ -140,7 +140,7 @@ async function route(
   return targets.place(letter, found.record, topic);
 }
 
-function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): Routed {
+function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): RouteResult {
   if (problem === 'denied')
     return { list: 'skipped', reason: `the dead letter has no copy, and reading ${source} is denied` };
   if (problem === 'gone') return { list: 'gone', reason: 'the dead letter has no copy, and the record is gone' };
@@ -154,7 +154,7 @@ function missing(problem: 'gone' | 'newer' | 'denied', source: string | null): R
  */
 async function write(
   writer: TransactionWriter | null,
-  batch: readonly Pending[],
+  batch: readonly PendingReplay[],
   outcome: ReplayOutcome,
 ): Promise<void> {
   const { topic } = batch[0]!.record;
@@ -188,7 +188,7 @@ export async function purgeDeadLetters(
   const topic = await client.admin.topic(name);
   const notes = await readReplays(client, topic);
   const [unneeded, needed] = [new Set(notes.keys), new Set<string>()];
-  const added: (PlacedRecord & { readonly timestampMs: number })[] = [];
+  const added: (PartitionedRecord & { readonly timestampMs: number })[] = [];
   const ends = new Map<number, number>();
   const stopped = new Set<number>();
   let count = 0;
@@ -213,7 +213,7 @@ export async function purgeDeadLetters(
     for (const key of keys) added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs });
   }
   // A mistyped name must not empty an ordinary topic.
-  if (hasOtherRecords && !(await takesDeadLetters(client, name))) {
+  if (hasOtherRecords && !(await acceptsDeadLetters(client, name))) {
     throw new RangeError(`nothing was deleted: ${name} has ordinary records, and does not have ${enableKey}=true`);
   }
   await using producer = client.producer();

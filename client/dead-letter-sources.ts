@@ -3,14 +3,14 @@
  * recreated topic reuses. Timestamps detect that case, because all the new topic's records are newer than the letter.
  */
 import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { type FailedRecord, isTopicName, ownHeaders, type StoredLetter } from './dead-letter-format.ts';
 import type { PartitionOffset } from './delete-records.ts';
 import { KafkaError } from './errors.ts';
-import type { Place } from './list-offsets.ts';
-import type { ReadRecord } from './read-records.ts';
+import type { OffsetSpec } from './list-offsets.ts';
+import type { ConsumerRecord } from './read-records.ts';
 import { fetchStored } from './read-stored.ts';
 
 /** `isFromSource` is false for the letter's embedded copy, which is unverified. */
@@ -31,7 +31,7 @@ const maxClockSkewMs = 60_000;
 export class LetterSources {
   private readonly client: Client;
   private readonly ranges = new Map<string, LogRange | 'gone' | 'denied'>();
-  private last: { readonly name: string; readonly records: ReadonlyMap<number, ReadRecord> } | null = null;
+  private last: { readonly name: string; readonly records: ReadonlyMap<number, ConsumerRecord> } | null = null;
 
   constructor(client: Client) {
     this.client = client;
@@ -71,22 +71,22 @@ export class LetterSources {
   private async rangeOf(source: TopicPartition): Promise<LogRange | 'gone' | 'denied'> {
     if (!isTopicName(source.topic)) return 'gone';
     const name = partitionName(source);
-    const range = this.ranges.get(name) ?? (await orDenied(this.askRange(source)));
+    const range = this.ranges.get(name) ?? (await orDenied(this.fetchRange(source)));
     this.ranges.set(name, range);
     return range;
   }
 
-  private async askRange({ topic, partition }: TopicPartition): Promise<LogRange | 'gone'> {
+  private async fetchRange({ topic, partition }: TopicPartition): Promise<LogRange | 'gone'> {
     const { admin } = this.client;
     // Unlike ListOffsets and Fetch, this does not wait for a topic or partition that was deleted.
     if (partition >= ((await admin.findTopic(topic))?.partitions.length ?? 0)) return 'gone';
-    const ask = async (at: Place) => (await admin.offsets([{ topic, partition, at }]))[0]!;
+    const ask = async (at: OffsetSpec) => (await admin.offsets([{ topic, partition, at }]))[0]!;
     const [start, first] = await Promise.all([ask('earliest'), ask({ timestampMs: 0 })]);
     const firstMs = first.offset < 0 ? Number.POSITIVE_INFINITY : first.timestampMs;
     return { startOffset: start.offset, firstMs };
   }
 
-  private async read({ topic, partition, offset }: PartitionOffset): Promise<ReadRecord | 'gone' | 'denied'> {
+  private async read({ topic, partition, offset }: PartitionOffset): Promise<ConsumerRecord | 'gone' | 'denied'> {
     const name = partitionName({ topic, partition });
     if (this.last?.name !== name || !this.last.records.has(offset)) {
       const fetched = await orDenied(fetchStored(this.client, { topic, partition }, offset));
@@ -98,7 +98,7 @@ export class LetterSources {
 }
 
 /** Detects letters that were written twice because of a leader change. */
-export class Duplicates {
+export class DuplicateDetector {
   private readonly sources: LetterSources;
   /** The timestamp of the last non-duplicate letter, by fingerprint. */
   private readonly seen = new Map<string, number>();

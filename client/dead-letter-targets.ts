@@ -13,7 +13,7 @@ import { type ConfigResource, describeConfigs, resourceType } from './describe-c
 import { KafkaError } from './errors.ts';
 import { partitionOfKey } from './partitioner.ts';
 import { shareGroupOffsets } from './share-groups.ts';
-import type { PlacedRecord } from './transaction-writer.ts';
+import type { PartitionedRecord } from './transaction-writer.ts';
 
 const nameKey = 'errors.deadletterqueue.topic.name';
 /** The maximum length of a share group ID. */
@@ -42,7 +42,7 @@ export class ReplayTargets {
   async topicError(topic: string): Promise<string | null> {
     if (!isTopicName(topic)) return 'the target is not a valid topic name';
     if (isInternalName(topic)) return `${topic} is an internal topic`;
-    return this.once(['topic', topic], async () => {
+    return this.memoize(['topic', topic], async () => {
       const found = await this.client.admin.findTopic(topic);
       if (found === null) return `the topic ${topic} does not exist`;
       this.partitionCounts.set(topic, found.partitions.length);
@@ -55,11 +55,11 @@ export class ReplayTargets {
     if (target === null) return 'the dead letter names no topic';
     const unusable = await this.topicError(target);
     if (unusable !== null) return unusable;
-    if (retryTopic !== null) return this.once(['retry', target], () => this.retryError(target));
+    if (retryTopic !== null) return this.memoize(['retry', target], () => this.retryError(target));
     if (group === null || group === '' || group.length > maxGroupLength) {
       return `the dead letter names no share group that reads ${target}`;
     }
-    return this.once(['share', group, target], () => this.shareError(group, target));
+    return this.memoize(['share', group, target], () => this.shareError(group, target));
   }
 
   /**
@@ -67,14 +67,14 @@ export class ReplayTargets {
    * consumer can choose one for its own share group.
    */
   copyError(topic: string): Promise<string | null> {
-    return this.once(['copy', topic], async () => {
+    return this.memoize(['copy', topic], async () => {
       const risk = await forgeryRisk(this.client, this.deadLetterTopic, topic);
       return risk && `${topic} does not confirm the dead letter's copy of the record, and ${risk}`;
     });
   }
 
   /** `topic` has passed `topicError`. */
-  place({ retryTopic, source, offset }: StoredLetter, record: FailedRecord, topic: string): PlacedRecord {
+  place({ retryTopic, source, offset }: StoredLetter, record: FailedRecord, topic: string): PartitionedRecord {
     const count = this.partitionCounts.get(topic)!;
     const { key, value, headers } = record;
     let partition = key === null ? offset % count : partitionOfKey(key, count);
@@ -122,7 +122,7 @@ export class ReplayTargets {
     return configs.some(({ name, value }) => name === nameKey && value?.trim() === this.deadLetterTopic);
   }
 
-  private async once(request: readonly string[], ask: () => Promise<string | null>): Promise<string | null> {
+  private async memoize(request: readonly string[], ask: () => Promise<string | null>): Promise<string | null> {
     const key = JSON.stringify(request);
     if (!this.errors.has(key)) this.errors.set(key, await ask().catch(asRejection));
     return this.errors.get(key) ?? null;

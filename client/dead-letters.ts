@@ -15,12 +15,12 @@ import {
   sizeOfRecord,
 } from './dead-letter-format.ts';
 import { ReplayNotes } from './dead-letter-notes.ts';
-import { Duplicates, LetterSources } from './dead-letter-sources.ts';
+import { DuplicateDetector, LetterSources } from './dead-letter-sources.ts';
 import { ReplayTargets } from './dead-letter-targets.ts';
 import { describeConfigs, resourceType } from './describe-configs.ts';
 import { throwIfError } from './errors.ts';
 
-export interface DeadLetter extends StoredLetter {
+export interface ConsumedDeadLetter extends StoredLetter {
   /** The time of the last replay. */
   readonly replayedMs: number | null;
   /** Why a replay does not write to the letter's target; null if the target is confirmed. */
@@ -35,7 +35,7 @@ export interface LetterSearch {
 }
 
 export interface LetterPage {
-  readonly letters: DeadLetter[];
+  readonly letters: ConsumedDeadLetter[];
   readonly next: DeadLetterPosition | null;
 }
 
@@ -51,7 +51,7 @@ const defaultLimit = 1000;
 /** A page ends early once its keys and values reach this size. */
 const pageBytes = 64 * 1024 * 1024;
 
-export async function takesDeadLetters(client: Client, topic: string): Promise<boolean> {
+export async function acceptsDeadLetters(client: Client, topic: string): Promise<boolean> {
   const [configs] = await describeConfigs(client, [{ type: resourceType.topic, name: topic }]);
   return configs.some(isEnabling);
 }
@@ -90,8 +90,8 @@ export async function listDeadLetters(client: Client, name: string, search: Lett
   const topic = await client.admin.topic(name);
   const sources = new LetterSources(client);
   const notes = await readReplays(client, topic, sources);
-  const [targets, duplicates] = [new ReplayTargets(client, name), new Duplicates(sources)];
-  const letters: DeadLetter[] = [];
+  const [targets, duplicates] = [new ReplayTargets(client, name), new DuplicateDetector(sources)];
+  const letters: ConsumedDeadLetter[] = [];
   let bytes = 0;
   for await (const letter of lettersOf(client, topic, from)) {
     if (group !== undefined && letter.group !== group) continue;
@@ -113,7 +113,7 @@ export async function readDeadLetter(
   client: Client,
   name: string,
   place: DeadLetterPosition,
-): Promise<{ letter: DeadLetter; record: FailedRecord | null }> {
+): Promise<{ letter: ConsumedDeadLetter; record: FailedRecord | null }> {
   const topic = await client.admin.topic(name);
   const sources = new LetterSources(client);
   const letter = await letterAt(client, topic, place);

@@ -1,6 +1,6 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
-import { askLeaders, byTopic, type Outcome } from './ask-leaders.ts';
 import type { KnownBroker } from './broker.ts';
+import { byTopic, callLeaders, type Outcome } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 
 export interface PartitionOffset extends TopicPartition {
@@ -30,5 +30,5 @@ export function deleteRecords(
       }),
     );
   };
-  return askLeaders(cluster, before, ask, endsWithError);
+  return callLeaders(cluster, before, ask, endsWithError);
 }

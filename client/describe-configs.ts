@@ -31,7 +31,7 @@ interface DescribeConfigsOptions {
 }
 
 /** Only the broker itself knows its own configs and log levels. */
-export function placeOf({ type, name }: ConfigResource): Target {
+export function targetOf({ type, name }: ConfigResource): Target {
   const isOfOneBroker = type === resourceType.broker || type === resourceType.brokerLogger;
   return isOfOneBroker && name !== '' ? { node: Number(name) } : {};
 }
@@ -52,7 +52,7 @@ export async function describeConfigs(
     includeSynonyms,
     includeDocumentation,
   };
-  const { results } = await client.call(apiKey.DescribeConfigs, request, target ?? placeOf(first));
+  const { results } = await client.call(apiKey.DescribeConfigs, request, target ?? targetOf(first));
   for (const each of results) throwIfError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
   const found = new Map(results.map((each) => [`${each.resourceType} ${each.resourceName}`, each.configs]));
   return resources.map(({ type, name }) => found.get(`${type} ${name}`) ?? []);

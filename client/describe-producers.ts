@@ -3,8 +3,8 @@ import type {
   DescribeProducersResponse,
   ProducerState,
 } from '../engine/protocol/generated/describe-producers-response.js';
-import { askLeaders, byTopic, type Outcome, type PartitionResult } from './ask-leaders.ts';
 import type { KnownBroker } from './broker.ts';
+import { byTopic, callLeaders, type Outcome, type PartitionResult } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import { KafkaError } from './errors.ts';
@@ -19,8 +19,8 @@ export function describeProducers(
   partitions: readonly TopicPartition[],
 ): Promise<Outcome<DescribedProducers>[]> {
   const ask = async (leader: KnownBroker, own: typeof partitions, timeoutMs: number) =>
-    described(await leader.call(apiKey.DescribeProducers, requestFor(own), { timeoutMs }));
-  return askLeaders(cluster, partitions, ask, true);
+    toDescribedProducers(await leader.call(apiKey.DescribeProducers, requestFor(own), { timeoutMs }));
+  return callLeaders(cluster, partitions, ask, true);
 }
 
 /** Describes the active producers on one node's replicas. Throws KafkaError. */
@@ -29,7 +29,7 @@ export async function describeProducersOn(
   node: number,
   partitions: readonly TopicPartition[],
 ): Promise<DescribedProducers[]> {
-  const responses = described(await client.call(apiKey.DescribeProducers, requestFor(partitions), { node }));
+  const responses = toDescribedProducers(await client.call(apiKey.DescribeProducers, requestFor(partitions), { node }));
   for (const { topic, partition, errorCode, errorMessage } of responses) {
     if (errorCode !== 0) throw new KafkaError(errorCode, `partition ${topic}-${partition}`, errorMessage);
   }
@@ -43,7 +43,7 @@ function requestFor(partitions: readonly TopicPartition[]) {
   return { topics };
 }
 
-function described({ topics }: DescribeProducersResponse) {
+function toDescribedProducers({ topics }: DescribeProducersResponse) {
   return topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(
       ({

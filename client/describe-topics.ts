@@ -46,10 +46,10 @@ export async function* describeTopics(
   for (let start = 0; start < names.length; start += namesPerRequest) {
     const some = names.slice(start, start + namesPerRequest);
     try {
-      yield* inPages(client, some, pageSize);
+      yield* describeInPages(client, some, pageSize);
     } catch (error) {
       if (!(error instanceof KafkaError && error.code === errorCode.UNSUPPORTED_VERSION)) throw error;
-      yield* (await readTopics(client, some)).filter(({ errorCode: code }) => code === 0).map(ofMetadata);
+      yield* (await readTopics(client, some)).filter(({ errorCode: code }) => code === 0).map(fromMetadata);
     }
   }
 }
@@ -57,10 +57,10 @@ export async function* describeTopics(
 /** All topics that the client may see, by name. Throws KafkaError. */
 export async function* describeAllTopics(client: Client): AsyncGenerator<DescribedTopic> {
   try {
-    yield* inPages(client, [], defaultPageSize);
+    yield* describeInPages(client, [], defaultPageSize);
   } catch (error) {
     if (!(error instanceof KafkaError && error.code === errorCode.UNSUPPORTED_VERSION)) throw error;
-    yield* (await readTopics(client, null)).filter(({ errorCode: code }) => code === 0).map(ofMetadata);
+    yield* (await readTopics(client, null)).filter(({ errorCode: code }) => code === 0).map(fromMetadata);
   }
 }
 
@@ -70,7 +70,7 @@ export async function describeTopicById(client: Client, topicId: string): Promis
   const [found] = topics;
   if (found === undefined || found.errorCode === errorCode.UNKNOWN_TOPIC_ID) return null;
   throwIfError(found.errorCode, `topic ${topicId}`);
-  return ofMetadata(found);
+  return fromMetadata(found);
 }
 
 /** Throws KafkaError. */
@@ -81,7 +81,11 @@ async function readTopics(client: Client, names: readonly string[] | null): Prom
   return response.topics;
 }
 
-async function* inPages(client: Client, names: readonly string[], pageSize: number): AsyncGenerator<DescribedTopic> {
+async function* describeInPages(
+  client: Client,
+  names: readonly string[],
+  pageSize: number,
+): AsyncGenerator<DescribedTopic> {
   const topics = names.map((name) => ({ name }));
   let cursor: Cursor | null = null;
   /** A page's last topic may continue on the next page. */
@@ -91,7 +95,7 @@ async function* inPages(client: Client, names: readonly string[], pageSize: numb
     const page: DescribeTopicPartitionsResponse = await client.call(apiKey.DescribeTopicPartitions, request);
     const known = page.topics.filter((topic) => topic.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);
     for (const { errorCode: code, name } of known) throwIfError(code, `topic ${name}`);
-    const described = joined([...last, ...known.map(ofPage)]);
+    const described = mergeFirstTwo([...last, ...known.map(fromPage)]);
     yield* described.slice(0, -1);
     last = described.slice(-1);
     cursor = page.nextCursor;
@@ -100,14 +104,14 @@ async function* inPages(client: Client, names: readonly string[], pageSize: numb
 }
 
 /** Merges the first two entries if they belong to the same topic. */
-function joined([first, second, ...rest]: readonly DescribedTopic[]): readonly DescribedTopic[] {
+function mergeFirstTwo([first, second, ...rest]: readonly DescribedTopic[]): readonly DescribedTopic[] {
   if (first === undefined) return [];
   if (second === undefined) return [first];
   if (first.name !== second.name) return [first, second, ...rest];
   return [{ ...first, partitions: [...first.partitions, ...second.partitions] }, ...rest];
 }
 
-function ofPage({ name, topicId, isInternal, partitions }: DescribeTopicPartitionsResponseTopic): DescribedTopic {
+function fromPage({ name, topicId, isInternal, partitions }: DescribeTopicPartitionsResponseTopic): DescribedTopic {
   const all = partitions.map((each) => ({
     ...partitionOf(each),
     eligibleLeaders: each.eligibleLeaderReplicas ?? [],
@@ -116,7 +120,7 @@ function ofPage({ name, topicId, isInternal, partitions }: DescribeTopicPartitio
   return { name: name ?? '', id: topicId, isInternal, partitions: all };
 }
 
-function ofMetadata({ name, topicId, isInternal, partitions }: MetadataResponseTopic): DescribedTopic {
+function fromMetadata({ name, topicId, isInternal, partitions }: MetadataResponseTopic): DescribedTopic {
   const all = partitions.map(partitionOf).sort((a, b) => a.partition - b.partition);
   return { name: name ?? '', id: topicId, isInternal, partitions: all };
 }

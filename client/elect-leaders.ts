@@ -1,6 +1,6 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { byTopic } from './ask-leaders.ts';
+import { byTopic } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError, throwIfError } from './errors.ts';

@@ -2,19 +2,19 @@ import { zeroUuid } from '../engine/base/brands.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { FetchResponse, PartitionData } from '../engine/protocol/generated/fetch-response.js';
-import { allOrError, byTopic, partitionName } from './ask-leaders.ts';
 import type { Attempts } from './attempts.ts';
+import { allOrError, byTopic, partitionName } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { KafkaError, throwIfError } from './errors.ts';
-import { type IsolationLevel, isolationLevels, listOffsets, type Place } from './list-offsets.ts';
-import { type ReadRecord, readRecords } from './read-records.ts';
+import { type IsolationLevel, isolationLevels, listOffsets, type OffsetSpec } from './list-offsets.ts';
+import { type ConsumerRecord, readRecords } from './read-records.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 
 export interface FetchSettings {
   readonly isolation: IsolationLevel;
   /** Where to reset an out-of-range offset. With null, the read fails instead. */
-  readonly outOfRange: Place | null;
+  readonly outOfRange: OffsetSpec | null;
   /** The broker responds once it has `minBytes`, or after `fetchWaitMs`. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
@@ -23,11 +23,11 @@ export interface FetchSettings {
   readonly partitionMaxBytes: number;
 }
 
-interface Source extends TopicPartition {
+interface FetchState extends TopicPartition {
   /** The next fetch position, which is an offset once resolved. */
-  from: number | Place;
+  from: number | OffsetSpec;
   /** The buffered records, and how many of them have been consumed. */
-  records: readonly ReadRecord[];
+  records: readonly ConsumerRecord[];
   taken: number;
   /** Null before the lookup and after an error. */
   leader: number | null;
@@ -41,12 +41,12 @@ interface Source extends TopicPartition {
 }
 
 /** Errors by partition. */
-type Rejections = ReadonlyMap<Source, unknown>;
-const noErrors: Rejections = new Map();
+type PartitionErrors = ReadonlyMap<FetchState, unknown>;
+const noErrors: PartitionErrors = new Map();
 
 /** The first Fetch version that uses topic IDs. */
 const firstVersionWithIds = 13;
-const noRecords: readonly ReadRecord[] = Object.freeze([]);
+const noRecords: readonly ConsumerRecord[] = Object.freeze([]);
 
 /**
  * Fetches partitions from their leaders. Each leader has one request in flight for all its partitions, sent once the
@@ -56,8 +56,8 @@ export class RecordFetcher implements AsyncDisposable {
   private readonly cluster: KnownCluster;
   private readonly connections: ClientConnections;
   private readonly settings: FetchSettings;
-  private readonly sources = new Map<string, Source>();
-  private readonly waiting = new Set<() => void>();
+  private readonly fetchStates = new Map<string, FetchState>();
+  private readonly waiters = new Set<() => void>();
   private failure: unknown = null;
 
   constructor(cluster: KnownCluster, settings: FetchSettings) {
@@ -67,17 +67,17 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   get assigned(): TopicPartition[] {
-    return [...this.sources.values()].map(({ topic, partition }) => ({ topic, partition }));
+    return [...this.fetchStates.values()].map(({ topic, partition }) => ({ topic, partition }));
   }
 
   /** Replaces the assignment. */
-  assign(partitions: readonly (TopicPartition & { readonly from: number | Place })[]): void {
-    this.sources.clear();
+  assign(partitions: readonly (TopicPartition & { readonly from: number | OffsetSpec })[]): void {
+    this.fetchStates.clear();
     for (const { topic, partition, from } of partitions) this.seek({ topic, partition }, from);
   }
 
   /** Moves a partition's fetch position. */
-  seek({ topic, partition }: TopicPartition, from: number | Place): void {
+  seek({ topic, partition }: TopicPartition, from: number | OffsetSpec): void {
     const place = { from, records: noRecords, taken: 0 };
     const source = {
       topic,
@@ -89,22 +89,22 @@ export class RecordFetcher implements AsyncDisposable {
       isBusy: false,
       attempts: null,
     };
-    this.sources.set(partitionName(source), source);
+    this.fetchStates.set(partitionName(source), source);
     this.wake();
   }
 
   /** The next offset to consume, for each partition whose position is known. */
   positions(): (TopicPartition & { readonly offset: number })[] {
-    return [...this.sources.values()].flatMap(({ topic, partition, from, records, taken }) => {
+    return [...this.fetchStates.values()].flatMap(({ topic, partition, from, records, taken }) => {
       const offset = records[taken]?.offset ?? from;
       return typeof offset === 'number' ? [{ topic, partition, offset }] : [];
     });
   }
 
   /** Returns buffered records, partition by partition. */
-  take(max: number): ReadRecord[] {
-    const taken: ReadRecord[] = [];
-    for (const source of this.sources.values()) {
+  take(max: number): ConsumerRecord[] {
+    const taken: ConsumerRecord[] = [];
+    for (const source of this.fetchStates.values()) {
       if (taken.length >= max) break;
       const end = Math.min(source.records.length, source.taken + max - taken.length);
       for (; source.taken < end; source.taken++) taken.push(source.records[source.taken]!);
@@ -118,16 +118,16 @@ export class RecordFetcher implements AsyncDisposable {
 
   /** Starts fetches, and waits for progress or the timeout. Throws KafkaError or NoResponse after a fatal error. */
   async more(waitMs: number): Promise<void> {
-    if (this.failure === null) this.begin();
+    if (this.failure === null) this.sendFetches();
     if (this.failure === null && waitMs > 0) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {
           clearTimeout(timer);
-          this.waiting.delete(wake);
+          this.waiters.delete(wake);
           resolve();
         };
         const timer = setTimeout(wake, waitMs);
-        this.waiting.add(wake);
+        this.waiters.add(wake);
       });
     }
     if (this.failure === null) return;
@@ -137,7 +137,7 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
-    this.sources.clear();
+    this.fetchStates.clear();
     this.wake();
     await this.connections.close();
   }
@@ -148,27 +148,28 @@ export class RecordFetcher implements AsyncDisposable {
 
   /** Wakes the callers waiting in `more`. */
   wake(): void {
-    for (const wake of [...this.waiting]) wake();
+    for (const wake of [...this.waiters]) wake();
   }
 
-  private begin(): void {
-    const idle = [...this.sources.values()].filter(({ isBusy }) => !isBusy);
+  private sendFetches(): void {
+    const idle = [...this.fetchStates.values()].filter(({ isBusy }) => !isBusy);
     const unplaced = idle.filter(({ from }) => typeof from !== 'number');
-    if (unplaced.length > 0) this.work(unplaced, () => this.resolveOffsets(unplaced));
+    if (unplaced.length > 0) this.runWhileBusy(unplaced, () => this.resolveOffsets(unplaced));
     for (const source of idle) {
-      if (typeof source.from === 'number' && source.leader === null) this.work([source], () => this.locate(source));
+      if (typeof source.from === 'number' && source.leader === null)
+        this.runWhileBusy([source], () => this.findLeader(source));
     }
-    const byLeader = Map.groupBy(this.sources.values(), ({ leader }) => leader);
+    const byLeader = Map.groupBy(this.fetchStates.values(), ({ leader }) => leader);
     for (const [leader, own] of byLeader) {
       const isReady = own.every(({ isBusy, records }) => !isBusy && records.length === 0);
-      if (leader !== null && isReady) this.work(own, () => this.fetch(leader, own));
+      if (leader !== null && isReady) this.runWhileBusy(own, () => this.fetch(leader, own));
     }
   }
 
   /** Runs `work` with the partitions marked busy. Partitions that fail then back off. */
-  private async work(sources: readonly Source[], work: () => Promise<Rejections>): Promise<void> {
+  private async runWhileBusy(sources: readonly FetchState[], work: () => Promise<PartitionErrors>): Promise<void> {
     for (const source of sources) source.isBusy = true;
-    const refused = await work().catch((error): Rejections => new Map(sources.map((source) => [source, error])));
+    const refused = await work().catch((error): PartitionErrors => new Map(sources.map((source) => [source, error])));
     for (const source of sources) source.isBusy = refused.has(source);
     this.wake();
     for (const [source, error] of refused) {
@@ -180,7 +181,7 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   /** Backs off before retrying a partition. */
-  private async recover(source: Source, error: unknown): Promise<void> {
+  private async recover(source: FetchState, error: unknown): Promise<void> {
     source.leader = null;
     this.cluster.forgetTopic(source.topic);
     source.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
@@ -192,19 +193,19 @@ export class RecordFetcher implements AsyncDisposable {
   }
 
   /** False if the partition has since been unassigned or repositioned. */
-  private isCurrent(source: Source): boolean {
-    return this.sources.get(partitionName(source)) === source;
+  private isCurrent(source: FetchState): boolean {
+    return this.fetchStates.get(partitionName(source)) === source;
   }
 
-  private async resolveOffsets(sources: readonly Source[]): Promise<Rejections> {
-    const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as Place }));
+  private async resolveOffsets(sources: readonly FetchState[]): Promise<PartitionErrors> {
+    const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as OffsetSpec }));
     const found = await allOrError(listOffsets(this.cluster, requests, this.settings.isolation, true));
     // Fall back to the end offset if no record is that recent.
     for (const [index, { offset }] of found.entries()) sources[index]!.from = offset < 0 ? 'latest' : offset;
     return noErrors;
   }
 
-  private async locate(source: Source): Promise<Rejections> {
+  private async findLeader(source: FetchState): Promise<PartitionErrors> {
     const leader = await this.cluster.leaderOf(source);
     const { id, partitions } = await this.cluster.topic(source.topic);
     // The topic was recreated, so all its records are new.
@@ -215,17 +216,17 @@ export class RecordFetcher implements AsyncDisposable {
     return noErrors;
   }
 
-  private async fetch(leader: number, sources: readonly Source[]): Promise<Rejections> {
+  private async fetch(leader: number, sources: readonly FetchState[]): Promise<PartitionErrors> {
     const { fetchWaitMs } = this.settings;
     const broker = await this.connections.to(await this.cluster.addressOf(leader));
     const newestVersion = sources.some(({ topicId }) => topicId === zeroUuid) ? firstVersionWithIds - 1 : undefined;
     const timeoutMs = fetchWaitMs + this.cluster.settings.requestTimeoutMs;
     const response = await broker.call(apiKey.Fetch, this.request(sources), { newestVersion, timeoutMs });
     throwIfError(response.errorCode, `Fetch from node ${leader}`);
-    const errors = new Map<Source, unknown>();
+    const errors = new Map<FetchState, unknown>();
     for (const [source, data] of responsesTo(sources, response)) {
       try {
-        this.received(source, data);
+        this.onPartitionData(source, data);
       } catch (error) {
         errors.set(source, error);
       }
@@ -233,7 +234,7 @@ export class RecordFetcher implements AsyncDisposable {
     return errors;
   }
 
-  private request(sources: readonly Source[]) {
+  private request(sources: readonly FetchState[]) {
     const { isolation, minBytes, maxBytes, fetchWaitMs: maxWaitMs, partitionMaxBytes } = this.settings;
     const topics = [...byTopic(sources)].map(([topic, own]) => ({
       topic,
@@ -248,7 +249,7 @@ export class RecordFetcher implements AsyncDisposable {
     return { maxWaitMs, minBytes, maxBytes, isolationLevel: isolationLevels[isolation], topics };
   }
 
-  private received(source: Source, data: PartitionData): void {
+  private onPartitionData(source: FetchState, data: PartitionData): void {
     const { outOfRange } = this.settings;
     if (data.errorCode === errorCode.OFFSET_OUT_OF_RANGE && outOfRange !== null) {
       source.from = outOfRange;
@@ -264,7 +265,10 @@ export class RecordFetcher implements AsyncDisposable {
 }
 
 /** Matches topics by ID or by name, depending on the version. */
-function* responsesTo(sources: readonly Source[], { responses }: FetchResponse): Generator<[Source, PartitionData]> {
+function* responsesTo(
+  sources: readonly FetchState[],
+  { responses }: FetchResponse,
+): Generator<[FetchState, PartitionData]> {
   const byName = new Map(sources.map((source) => [partitionName(source), source]));
   const names = new Map(sources.map(({ topic, topicId }) => [topicId, topic]));
   for (const { topic, topicId, partitions } of responses) {

@@ -1,9 +1,9 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { JoinGroupResponse } from '../engine/protocol/generated/join-group-response.js';
-import { byTopic } from './ask-leaders.ts';
 import { type AssignorName, assignors, type PartitionCounts } from './assignors.ts';
 import type { KnownBroker } from './broker.ts';
+import { byTopic } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { assignedPartitions, assignmentBytes, subscribedTopics, subscriptionBytes } from './consumer-protocol.ts';
@@ -44,10 +44,10 @@ export class GroupMember implements AsyncDisposable {
   private memberId = '';
   private generation = noGeneration;
   private needsRejoin = true;
-  private usedAtMs = 0;
-  private beat: NodeJS.Timeout | null = null;
+  private lastPollMs = 0;
+  private heartbeatTimer: NodeJS.Timeout | null = null;
   /** The partition counts behind the current assignment. Null unless this member is the group leader. */
-  private counts: PartitionCounts | null = null;
+  private partitionCounts: PartitionCounts | null = null;
   /** Called when the assignment is revoked. `join` obtains the next one. */
   onEnded: () => void = () => {};
 
@@ -63,7 +63,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Records a poll. The member leaves the group after `rebalanceTimeoutMs` without one. */
   use(): void {
-    this.usedAtMs = monotonicMs();
+    this.lastPollMs = monotonicMs();
   }
 
   /** Joins the group and returns the assignment. Throws KafkaError or NoResponse. */
@@ -81,7 +81,7 @@ export class GroupMember implements AsyncDisposable {
         this.scheduleHeartbeat();
         return assignment;
       } catch (error) {
-        this.cluster.forgetCoordinator('group', this.settings.group);
+        this.cluster.invalidateCoordinator('group', this.settings.group);
         await attempts.backOffOrThrow(error, true);
       }
     }
@@ -89,9 +89,9 @@ export class GroupMember implements AsyncDisposable {
 
   /** Whether partitions were added since this member, as leader, computed the assignment. */
   async isOutdated(): Promise<boolean> {
-    if (this.counts === null) return false;
-    const now = await this.countPartitions([...this.counts.keys()]);
-    return [...this.counts].some(([topic, count]) => now.get(topic) !== count);
+    if (this.partitionCounts === null) return false;
+    const now = await this.countPartitions([...this.partitionCounts.keys()]);
+    return [...this.partitionCounts].some(([topic, count]) => now.get(topic) !== count);
   }
 
   /** Revokes the assignment to trigger a rejoin, after the subscription or partition counts have changed. */
@@ -115,7 +115,7 @@ export class GroupMember implements AsyncDisposable {
       }),
     }));
     const request = { ...this.identity(), generationIdOrMemberEpoch: this.generation, topics };
-    await this.ask(async (coordinator) => {
+    await this.callCoordinator(async (coordinator) => {
       const response = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode: code } of partitions) {
@@ -132,7 +132,7 @@ export class GroupMember implements AsyncDisposable {
     const topics = [...byTopic(partitions)].map(([name, own]) => {
       return { name, partitionIndexes: own.map(({ partition }) => partition) };
     });
-    return this.ask(async (coordinator) => {
+    return this.callCoordinator(async (coordinator) => {
       const request = { groups: [{ groupId: group, topics }], requireStable: true };
       const [response] = (await coordinator.call(apiKey.OffsetFetch, request, { newestVersion: offsetsByName })).groups;
       throwIfError(response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR, `offsets of group ${group}`);
@@ -168,14 +168,14 @@ export class GroupMember implements AsyncDisposable {
   }
 
   /** Sends a request to the coordinator, rediscovering it if it moves. */
-  private async ask<T>(request: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
+  private async callCoordinator<T>(request: (coordinator: KnownBroker) => Promise<T>): Promise<T> {
     const attempts = this.cluster.attempts();
     for (;;) {
       try {
         return await request(await this.coordinator());
       } catch (error) {
         if (error instanceof KafkaError && error.code === errorCode.REBALANCE_IN_PROGRESS) throw error;
-        this.cluster.forgetCoordinator('group', this.settings.group);
+        this.cluster.invalidateCoordinator('group', this.settings.group);
         await attempts.backOffOrThrow(error, true);
       }
     }
@@ -203,7 +203,7 @@ export class GroupMember implements AsyncDisposable {
     this.memberId = joined.memberId;
     this.generation = joined.generationId;
     const isLeader = joined.leader === joined.memberId && !joined.skipAssignment;
-    this.counts = null;
+    this.partitionCounts = null;
     const synced = await coordinator.call(apiKey.SyncGroup, {
       ...this.identity(),
       generationId: joined.generationId,
@@ -217,11 +217,11 @@ export class GroupMember implements AsyncDisposable {
   }
 
   private requiresRejoin(code: number): boolean {
-    if (memberIsGone.has(code)) this.forgetMember();
+    if (memberIsGone.has(code)) this.resetMembership();
     return memberIsGone.has(code) || code === errorCode.REBALANCE_IN_PROGRESS;
   }
 
-  private forgetMember(): void {
+  private resetMembership(): void {
     this.memberId = '';
     this.generation = noGeneration;
   }
@@ -231,8 +231,8 @@ export class GroupMember implements AsyncDisposable {
     const subscribers = members.map(({ memberId, groupInstanceId: instanceId, metadata }) => {
       return { memberId, instanceId, topics: subscribedTopics(metadata) };
     });
-    this.counts = await this.countPartitions([...new Set(subscribers.flatMap(({ topics }) => topics))]);
-    const assignment = assignors[protocolName as AssignorName](subscribers, this.counts);
+    this.partitionCounts = await this.countPartitions([...new Set(subscribers.flatMap(({ topics }) => topics))]);
+    const assignment = assignors[protocolName as AssignorName](subscribers, this.partitionCounts);
     return [...assignment].map(([memberId, own]) => ({ memberId, assignment: assignmentBytes(own) }));
   }
 
@@ -243,26 +243,26 @@ export class GroupMember implements AsyncDisposable {
   }
 
   private stopHeartbeats(): void {
-    clearTimeout(this.beat ?? undefined);
-    this.beat = null;
+    clearTimeout(this.heartbeatTimer ?? undefined);
+    this.heartbeatTimer = null;
   }
 
   private scheduleHeartbeat(): void {
     const beat: NodeJS.Timeout = setTimeout(async () => {
-      const goesOn = await this.heartbeat();
+      const untilMoreAcknowledged = await this.heartbeat();
       // The member may have rejoined or closed during the heartbeat.
-      if (this.beat !== beat) return;
-      if (goesOn) this.scheduleHeartbeat();
+      if (this.heartbeatTimer !== beat) return;
+      if (untilMoreAcknowledged) this.scheduleHeartbeat();
       else this.endAssignment();
     }, this.settings.heartbeatMs);
-    this.beat = beat;
+    this.heartbeatTimer = beat;
   }
 
   /** Returns whether the assignment is still valid. An unresponsive coordinator is retried at the next heartbeat. */
   private async heartbeat(): Promise<boolean> {
     const { rebalanceTimeoutMs, group } = this.settings;
     try {
-      if (monotonicMs() - this.usedAtMs > rebalanceTimeoutMs) {
+      if (monotonicMs() - this.lastPollMs > rebalanceTimeoutMs) {
         await this.leave();
         return false;
       }
@@ -272,7 +272,7 @@ export class GroupMember implements AsyncDisposable {
       throwIfError(response.errorCode, `group ${group}`);
       return true;
     } catch (error) {
-      this.cluster.forgetCoordinator('group', group);
+      this.cluster.invalidateCoordinator('group', group);
       // The next `join` reports permanent errors.
       return !(error instanceof KafkaError) || error.isRetriable;
     }
@@ -281,7 +281,7 @@ export class GroupMember implements AsyncDisposable {
   private async leave(): Promise<void> {
     const { group: groupId, instanceId: groupInstanceId } = this.settings;
     const memberId = this.memberId;
-    this.forgetMember();
+    this.resetMembership();
     const coordinator = await this.coordinator();
     await coordinator.call(apiKey.LeaveGroup, { groupId, members: [{ memberId, groupInstanceId }] });
   }

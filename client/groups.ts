@@ -2,7 +2,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { PastRebalance } from '../engine/protocol/group-calls.ts';
-import { byTopic } from './ask-leaders.ts';
+import { byTopic } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { assignedPartitions } from './consumer-protocol.ts';

@@ -1,7 +1,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { askLeaders, byTopic, type Outcome } from './ask-leaders.ts';
 import type { KnownBroker } from './broker.ts';
+import { byTopic, callLeaders, type Outcome } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import { KafkaError } from './errors.ts';
 
@@ -9,7 +9,7 @@ import { KafkaError } from './errors.ts';
  * A position in a partition: its start, its end, the record with the highest timestamp, a tiered storage boundary, or
  * the first record at or after a timestamp in milliseconds.
  */
-export type Place =
+export type OffsetSpec =
   | 'earliest'
   | 'latest'
   | 'max-timestamp'
@@ -22,7 +22,7 @@ export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 export const isolationLevels = { read_uncommitted: 0, read_committed: 1 } as const;
 
 export interface OffsetRequest extends TopicPartition {
-  readonly at: Place;
+  readonly at: OffsetSpec;
 }
 
 export interface FoundOffset extends TopicPartition {
@@ -50,7 +50,7 @@ const firstVersionWith: Readonly<Partial<Record<keyof typeof special, number>>> 
   'earliest-pending-upload': 11,
 };
 
-function refuseUnknownPlaces(leader: KnownBroker, requests: readonly OffsetRequest[]): void {
+function requireSupportedSpecs(leader: KnownBroker, requests: readonly OffsetRequest[]): void {
   const version = leader.versionOf(apiKey.ListOffsets);
   for (const { at } of requests) {
     if (typeof at !== 'string' || version >= (firstVersionWith[at] ?? 0)) continue;
@@ -67,7 +67,7 @@ export async function listOffsets(
   endsWithError: boolean,
 ): Promise<Outcome<FoundOffset>[]> {
   const ask = async (leader: KnownBroker, own: typeof requests, timeoutMs: number) => {
-    refuseUnknownPlaces(leader, own);
+    requireSupportedSpecs(leader, own);
     const topics = [...byTopic(own)].map(([name, partitions]) => ({
       name,
       partitions: partitions.map(({ partition, at }) => ({
@@ -83,5 +83,5 @@ export async function listOffsets(
       }),
     );
   };
-  return askLeaders(cluster, requests, ask, endsWithError);
+  return callLeaders(cluster, requests, ask, endsWithError);
 }

@@ -7,7 +7,7 @@ import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import { aclResource } from '../engine/security/acl-codes.ts';
 import { describeAcls } from './acls.ts';
-import { isError } from './ask-leaders.ts';
+import { isError } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import { mayDescribeCluster } from './permitted.ts';
 import { registeredBrokers } from './registered-brokers.ts';

@@ -9,7 +9,7 @@ import type {
   ShardLoad,
   Traffic,
 } from '../engine/protocol/load-report.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 import { sleep } from './timers.ts';

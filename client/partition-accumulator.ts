@@ -44,7 +44,7 @@ export class PartitionAccumulator implements TopicPartition {
   private readonly queue = new Fifo<PendingRecord>();
   private bytesInQueue = 0;
   /** Batches to send first: a retry, or the parts of a split batch. */
-  private readonly again: Batch[] = [];
+  private readonly retryBatches: Batch[] = [];
   isBusy = false;
   identity: ProducerIdentity | null = null;
   sequence = 0;
@@ -55,7 +55,7 @@ export class PartitionAccumulator implements TopicPartition {
   }
 
   get isEmpty(): boolean {
-    return this.queue.length === 0 && this.again.length === 0;
+    return this.queue.length === 0 && this.retryBatches.length === 0;
   }
 
   get queuedBytes(): number {
@@ -69,7 +69,7 @@ export class PartitionAccumulator implements TopicPartition {
 
   /** Returns the next batch, with at least one record. The accumulator must not be empty. */
   next(maxBytes: number, attemptsFor: (first: PendingRecord) => Attempts): Batch {
-    const again = this.again.shift();
+    const again = this.retryBatches.shift();
     if (again !== undefined) return again;
     const entries: PendingRecord[] = [];
     let bytes = 0;
@@ -85,7 +85,7 @@ export class PartitionAccumulator implements TopicPartition {
 
   /** Requeues batches at the front, in order. */
   putBack(...batches: readonly Batch[]): void {
-    this.again.unshift(...batches);
+    this.retryBatches.unshift(...batches);
   }
 
   /** The next batch begins a new sequence. */

@@ -6,8 +6,8 @@ import type { PartitionProduceResponse } from '../engine/protocol/generated/prod
 import { BatchBuilder } from '../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
-import { partitionName } from './ask-leaders.ts';
 import type { Attempts } from './attempts.ts';
+import { partitionName } from './call-leaders.ts';
 import type { KnownCluster } from './cluster.ts';
 import type { ClientConnections } from './connections.ts';
 import { KafkaError, NoResponse, throwIfError } from './errors.ts';
@@ -97,9 +97,9 @@ export class Producer implements AsyncDisposable {
   private readonly settings: ProducerSettings & Required<Omit<ProducerSettings, 'compressionLevel' | 'onUnknownTopic'>>;
   private readonly accumulators = new Map<string, PartitionAccumulator>();
   /** Records for topics that are being looked up. */
-  private readonly unplaced = new Map<string, PendingRecord[]>();
+  private readonly awaitingMetadata = new Map<string, PendingRecord[]>();
   /** Each topic's sticky partition for unkeyed records, kept until a batch is built. */
-  private readonly sticky = new Map<string, number>();
+  private readonly stickyPartitions = new Map<string, number>();
   private identity: Promise<ProducerIdentity> | null = null;
   private timer: NodeJS.Timeout | null = null;
   private isFlushing = false;
@@ -134,7 +134,7 @@ export class Producer implements AsyncDisposable {
     const entry = entryOf(record, resolve, reject);
     this.count++;
     this.bytes += entry.sizeBytes;
-    const unplaced = this.unplaced.get(record.topic);
+    const unplaced = this.awaitingMetadata.get(record.topic);
     if (unplaced !== undefined) unplaced.push(entry);
     else if (this.cluster.lastKnown(record.topic) !== null) this.enqueue(record.topic, entry);
     else this.lookUp(record.topic, entry);
@@ -191,22 +191,22 @@ export class Producer implements AsyncDisposable {
   private async lookUp(topic: string, first: PendingRecord): Promise<void> {
     this.settings.onUnknownTopic?.(topic);
     const entries = [first];
-    this.unplaced.set(topic, entries);
+    this.awaitingMetadata.set(topic, entries);
     const attempts = this.cluster.attempts();
     try {
       while (this.cluster.lastKnown(topic) === null) {
         await this.cluster.topic(topic, true).catch((error) => attempts.backOffOrThrow(error, true));
       }
-      this.unplaced.delete(topic);
+      this.awaitingMetadata.delete(topic);
       for (const entry of entries) this.enqueue(topic, entry);
     } catch (error) {
-      this.unplaced.delete(topic);
+      this.awaitingMetadata.delete(topic);
       this.settle({ entries, attempts, bytes: null, isUncertain: false }, (entry) => entry.reject(error));
     }
   }
 
   private enqueue(topic: string, entry: PendingRecord): void {
-    const partition = entry.partition ?? this.choose(topic, entry.key);
+    const partition = entry.partition ?? this.choosePartition(topic, entry.key);
     const name = partitionName({ topic, partition });
     let accumulator = this.accumulators.get(name);
     if (accumulator === undefined) {
@@ -217,15 +217,15 @@ export class Producer implements AsyncDisposable {
     this.schedule(accumulator.queuedBytes >= this.settings.batchBytes ? 0 : this.settings.lingerMs);
   }
 
-  private choose(topic: string, key: Uint8Array | null): number {
+  private choosePartition(topic: string, key: Uint8Array | null): number {
     const { partitions } = this.cluster.lastKnown(topic)!;
     if (key !== null) return partitionOfKey(key, partitions.length);
-    let chosen = this.sticky.get(topic);
+    let chosen = this.stickyPartitions.get(topic);
     if (chosen === undefined) {
       const led = partitions.filter(({ leader }) => leader >= 0);
       const among = led.length > 0 ? led : partitions;
       chosen = among[Math.floor(Math.random() * among.length)]!.partition;
-      this.sticky.set(topic, chosen);
+      this.stickyPartitions.set(topic, chosen);
     }
     return chosen;
   }
@@ -252,7 +252,8 @@ export class Producer implements AsyncDisposable {
     for (const accumulator of this.accumulators.values()) {
       if (accumulator.isBusy || accumulator.isEmpty) continue;
       accumulator.isBusy = true;
-      if (this.sticky.get(accumulator.topic) === accumulator.partition) this.sticky.delete(accumulator.topic);
+      if (this.stickyPartitions.get(accumulator.topic) === accumulator.partition)
+        this.stickyPartitions.delete(accumulator.topic);
       readyBatches.push({ accumulator, batch: accumulator.next(maxBatchBytes, attemptsFor) });
     }
     void this.sendBatches(readyBatches);
@@ -268,19 +269,19 @@ export class Producer implements AsyncDisposable {
           const leader = await this.cluster.leaderOf(ready.accumulator);
           byLeader.set(leader, [...(byLeader.get(leader) ?? []), ready]);
         } catch (error) {
-          await this.refused(ready, error);
+          await this.onBatchError(ready, error);
         }
       }),
     );
     for (const [leader, own] of byLeader) {
-      for (const some of inParts(own)) void this.produce(leader, some);
+      for (const some of splitIntoRequests(own)) void this.produce(leader, some);
     }
   }
 
   private async encode({ accumulator, batch }: ReadyBatch): Promise<void> {
     if (batch.bytes !== null) return;
     const { isIdempotent, compression: codec, compressionLevel } = this.settings;
-    if (isIdempotent) accumulator.identity ??= await this.identify();
+    if (isIdempotent) accumulator.identity ??= await this.ensureProducerId();
     const sequence =
       accumulator.identity === null ? {} : { ...accumulator.identity, baseSequence: accumulator.sequence };
     const builder = new BatchBuilder(sequence);
@@ -289,15 +290,15 @@ export class Producer implements AsyncDisposable {
   }
 
   /** One identity serves all partitions until one of them needs a new one. */
-  private identify(): Promise<ProducerIdentity> {
-    this.identity ??= this.askIdentity().catch((error) => {
+  private ensureProducerId(): Promise<ProducerIdentity> {
+    this.identity ??= this.initProducerId().catch((error) => {
       this.identity = null;
       throw error;
     });
     return this.identity;
   }
 
-  private async askIdentity(): Promise<ProducerIdentity> {
+  private async initProducerId(): Promise<ProducerIdentity> {
     const broker = await this.cluster.anyNode();
     const request = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
     const response = await broker.call(apiKey.InitProducerId, request);
@@ -325,7 +326,7 @@ export class Producer implements AsyncDisposable {
       const request = { acks: acksOnWire[acks], timeoutMs, topicData };
       if (acks === 0) {
         await broker.connection.post(apiKey.Produce, broker.versionOf(apiKey.Produce, newestVersion), request);
-        for (const ready of readyBatches) this.delivered(ready, -1);
+        for (const ready of readyBatches) this.completeBatch(ready, -1);
         return;
       }
       const { responses } = await broker.call(apiKey.Produce, request, { newestVersion, timeoutMs: 2 * timeoutMs });
@@ -339,26 +340,29 @@ export class Producer implements AsyncDisposable {
         this.onResponse(ready, response);
       }
     } catch (error) {
-      await Promise.all(readyBatches.map((ready) => this.refused(ready, error)));
+      await Promise.all(readyBatches.map((ready) => this.onBatchError(ready, error)));
     }
   }
 
   private onResponse(ready: ReadyBatch, response: PartitionProduceResponse | undefined): void {
     const { accumulator, batch } = ready;
     const code = response?.errorCode ?? errorCode.UNKNOWN_SERVER_ERROR;
-    if (code === errorCode.NONE) this.delivered(ready, Number(response!.baseOffset));
-    else if (code === errorCode.DUPLICATE_SEQUENCE_NUMBER) this.delivered(ready, -1);
+    if (code === errorCode.NONE) this.completeBatch(ready, Number(response!.baseOffset));
+    else if (code === errorCode.DUPLICATE_SEQUENCE_NUMBER) this.completeBatch(ready, -1);
     else if (code === errorCode.MESSAGE_TOO_LARGE && batch.entries.length > 1) {
       const half = batch.entries.length >> 1;
       const parts = [batch.entries.slice(0, half), batch.entries.slice(half)];
       accumulator.putBack(...parts.map((entries) => ({ ...batch, entries, bytes: null })));
       this.free(accumulator);
     } else {
-      void this.refused(ready, new KafkaError(code, `partition ${partitionName(accumulator)}`, response?.errorMessage));
+      void this.onBatchError(
+        ready,
+        new KafkaError(code, `partition ${partitionName(accumulator)}`, response?.errorMessage),
+      );
     }
   }
 
-  private delivered({ accumulator, batch }: ReadyBatch, baseOffset: number): void {
+  private completeBatch({ accumulator, batch }: ReadyBatch, baseOffset: number): void {
     const { topic, partition } = accumulator;
     // Sequence numbers wrap around to 0 after 2^31 - 1.
     accumulator.sequence = (accumulator.sequence + batch.entries.length) % 2 ** 31;
@@ -369,13 +373,13 @@ export class Producer implements AsyncDisposable {
   }
 
   /** Retries the batch later, or fails it. */
-  private async refused({ accumulator, batch }: ReadyBatch, error: unknown): Promise<void> {
+  private async onBatchError({ accumulator, batch }: ReadyBatch, error: unknown): Promise<void> {
     const code = error instanceof KafkaError ? error.code : errorCode.NONE;
     const isPending = error instanceof NoResponse && error.reason !== 'unreachable';
     const isUncertain = batch.isUncertain || isPending || isInDoubt.has(code);
     this.cluster.forgetTopic(accumulator.topic);
     const startsOver = isSequenceRefused.has(code) && !isUncertain;
-    if (startsOver) this.forgetIdentity(accumulator);
+    if (startsOver) this.resetIdentity(accumulator);
     try {
       if (startsOver && (await batch.attempts.another())) accumulator.putBack({ ...batch, bytes: null });
       else {
@@ -384,13 +388,13 @@ export class Producer implements AsyncDisposable {
       }
     } catch (failure) {
       // With the same producer ID, the broker would see a sequence gap or treat the next batch as a duplicate.
-      if (isUncertain) this.forgetIdentity(accumulator);
+      if (isUncertain) this.resetIdentity(accumulator);
       this.settle(batch, (entry) => entry.reject(failure));
     }
     this.free(accumulator);
   }
 
-  private forgetIdentity(accumulator: PartitionAccumulator): void {
+  private resetIdentity(accumulator: PartitionAccumulator): void {
     accumulator.forgetIdentity();
     this.identity = null;
   }
@@ -401,7 +405,7 @@ export class Producer implements AsyncDisposable {
   }
 }
 
-function* inParts(readyBatches: readonly ReadyBatch[]): Generator<ReadyBatch[]> {
+function* splitIntoRequests(readyBatches: readonly ReadyBatch[]): Generator<ReadyBatch[]> {
   let part: ReadyBatch[] = [];
   let bytes = 0;
   for (const ready of readyBatches) {

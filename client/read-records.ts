@@ -12,13 +12,13 @@ import {
   batchProducerId,
 } from '../engine/protocol/records/batch-view.ts';
 import { controlRecordType, readControlRecordType } from '../engine/protocol/records/control-records.ts';
-import { isIntactStoredBatch, isOldBatch } from '../engine/protocol/records/old-batches.ts';
+import { isIntactStoredBatch, isLegacyBatch } from '../engine/protocol/records/old-batches.ts';
 import { RecordCursor } from '../engine/protocol/records/record-cursor.ts';
 import { walkStored } from '../engine/protocol/records/split-batches.ts';
-import { upgradeOldBatch } from '../engine/protocol/records/upgrade-old-batch.ts';
+import { upgradeLegacyBatch } from '../engine/protocol/records/upgrade-legacy-batch.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError } from './errors.ts';
 
@@ -30,7 +30,7 @@ export interface NamedHeader {
 /** As Apache Kafka names them. */
 export type TimestampType = 'CreateTime' | 'LogAppendTime';
 
-export interface ReadRecord extends TopicPartition {
+export interface ConsumerRecord extends TopicPartition {
   readonly offset: number;
   readonly timestampMs: number;
   /** Whether the producer or the broker set the timestamp. */
@@ -43,7 +43,7 @@ export interface ReadRecord extends TopicPartition {
 
 /** One decoded partition of a Fetch response. */
 export interface DecodedRecords {
-  readonly records: readonly ReadRecord[];
+  readonly records: readonly ConsumerRecord[];
   /** The next fetch offset. It may skip past the last record, because transaction markers use offsets too. */
   readonly nextOffset: number;
 }
@@ -63,39 +63,40 @@ export function readRecords(
   fromOffset: number,
   aborted: readonly AbortedTransaction[] | null,
 ): DecodedRecords {
-  const records: ReadRecord[] = [];
+  const records: ConsumerRecord[] = [];
   const filter = new AbortedFilter(aborted ?? []);
   const walk = walkStored(stored);
   let nextOffset = fromOffset;
   while (walk.next()) {
-    if (!isIntactStoredBatch(stored, walk.at, checksum)) throw corrupt(from, nextOffset, 'the checksum does not match');
-    const isOld = isOldBatch(stored, walk.at);
+    if (!isIntactStoredBatch(stored, walk.at, checksum))
+      throw corruptionError(from, nextOffset, 'the checksum does not match');
+    const isOld = isLegacyBatch(stored, walk.at);
     const bytes = isOld ? upgraded(from, stored, walk.at) : stored;
     const at = isOld ? 0 : walk.at;
     const sizeBytes = isOld ? bytes.length : walk.sizeBytes;
     nextOffset = Math.max(nextOffset, batchNextOffset(bytes, at));
     const cursor = openBatch(from, bytes, at, sizeBytes);
-    if (batchIsControl(bytes, at)) filter.passMarker(bytes, at, cursor);
+    if (batchIsControl(bytes, at)) filter.onMarker(bytes, at, cursor);
     else if (!filter.isAborted(bytes, at)) {
       const timestampType = batchIsLogAppendTime(bytes, at) ? 'LogAppendTime' : 'CreateTime';
       takeRecords(from, cursor, timestampType, batchIsTransactional(bytes, at), fromOffset, records);
     }
   }
-  if (walk.stopped === 'corrupt') throw corrupt(from, nextOffset, 'not a record batch');
+  if (walk.stopped === 'corrupt') throw corruptionError(from, nextOffset, 'not a record batch');
   return { records, nextOffset };
 }
 
-function corrupt(from: TopicPartition, offset: number, why: string): KafkaError {
+function corruptionError(from: TopicPartition, offset: number, why: string): KafkaError {
   return new KafkaError(errorCode.CORRUPT_MESSAGE, `partition ${partitionName(from)} at offset ${offset}`, why);
 }
 
 /** Logs that Apache Kafka wrote, or that are mirrored from it, can have message formats 0 and 1. */
 function upgraded(from: TopicPartition, bytes: Uint8Array, at: number): Uint8Array {
   try {
-    return upgradeOldBatch(bytes, at, 0, checksum, compression, maxInflatedBytes);
+    return upgradeLegacyBatch(bytes, at, 0, checksum, compression, maxInflatedBytes);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
-    throw corrupt(from, batchBaseOffset(bytes, at), error.message);
+    throw corruptionError(from, batchBaseOffset(bytes, at), error.message);
   }
 }
 
@@ -106,14 +107,14 @@ function openBatch(from: TopicPartition, bytes: Uint8Array, at: number, sizeByte
     cursor.openBatch(bytes, at);
     return cursor;
   }
-  if (codec > 4) throw corrupt(from, batchBaseOffset(bytes, at), `there is no codec ${codec}`);
+  if (codec > 4) throw corruptionError(from, batchBaseOffset(bytes, at), `there is no codec ${codec}`);
   try {
     const deflated = bytes.subarray(at + batchHeaderBytes, at + sizeBytes);
     cursor.openInflated(bytes, at, compression.decompress(codec as 1 | 2 | 3 | 4, deflated, maxInflatedBytes));
     return cursor;
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
-    throw corrupt(from, batchBaseOffset(bytes, at), error.message);
+    throw corruptionError(from, batchBaseOffset(bytes, at), error.message);
   }
 }
 
@@ -123,7 +124,7 @@ function takeRecords(
   timestampType: TimestampType,
   isTransactional: boolean,
   fromOffset: number,
-  into: ReadRecord[],
+  into: ConsumerRecord[],
 ): void {
   while (cursor.next()) {
     // Brokers return whole batches, which may start before the requested offset.
@@ -134,16 +135,16 @@ function takeRecords(
       offset: cursor.offset,
       timestampMs: cursor.timestampMs,
       timestampType,
-      key: part(cursor, cursor.keyAt, cursor.keyLength),
-      value: part(cursor, cursor.valueAt, cursor.valueLength),
+      key: sliceOrNull(cursor, cursor.keyAt, cursor.keyLength),
+      value: sliceOrNull(cursor, cursor.valueAt, cursor.valueLength),
       headers: headersOf(cursor),
       isTransactional,
     });
   }
-  if (cursor.fault !== null) throw corrupt(from, cursor.offset, cursor.fault);
+  if (cursor.fault !== null) throw corruptionError(from, cursor.offset, cursor.fault);
 }
 
-function part(cursor: RecordCursor, at: number, length: number): Uint8Array | null {
+function sliceOrNull(cursor: RecordCursor, at: number, length: number): Uint8Array | null {
   return length < 0 ? null : cursor.bytes.subarray(at, at + length);
 }
 
@@ -154,39 +155,39 @@ function headersOf(cursor: RecordCursor): readonly NamedHeader[] {
   if (cursor.headerCount === 0) return noHeaders;
   const headers: NamedHeader[] = [];
   while (cursor.nextHeader()) {
-    const key = text.decode(part(cursor, cursor.headerKeyAt, cursor.headerKeyLength)!);
-    headers.push({ key, value: part(cursor, cursor.headerValueAt, cursor.headerValueLength) });
+    const key = text.decode(sliceOrNull(cursor, cursor.headerKeyAt, cursor.headerKeyLength)!);
+    headers.push({ key, value: sliceOrNull(cursor, cursor.headerValueAt, cursor.headerValueLength) });
   }
   return headers;
 }
 
 /** Tracks, batch by batch, which producers are inside an aborted transaction. */
 class AbortedFilter {
-  private readonly toCome: AbortedTransaction[];
-  private readonly aborting = new Set<bigint>();
+  private readonly upcoming: AbortedTransaction[];
+  private readonly abortedProducerIds = new Set<bigint>();
 
   constructor(aborted: readonly AbortedTransaction[]) {
-    this.toCome = aborted.toSorted((a, b) => Number(a.firstOffset - b.firstOffset));
+    this.upcoming = aborted.toSorted((a, b) => Number(a.firstOffset - b.firstOffset));
   }
 
   isAborted(bytes: Uint8Array, at: number): boolean {
-    this.reach(bytes, at);
-    return batchIsTransactional(bytes, at) && this.aborting.has(batchProducerId(bytes, at));
+    this.advanceTo(bytes, at);
+    return batchIsTransactional(bytes, at) && this.abortedProducerIds.has(batchProducerId(bytes, at));
   }
 
-  private reach(bytes: Uint8Array, at: number): void {
+  private advanceTo(bytes: Uint8Array, at: number): void {
     const lastOffset = BigInt(batchNextOffset(bytes, at) - 1);
-    while (this.toCome.length > 0 && this.toCome[0]!.firstOffset <= lastOffset) {
-      this.aborting.add(this.toCome.shift()!.producerId);
+    while (this.upcoming.length > 0 && this.upcoming[0]!.firstOffset <= lastOffset) {
+      this.abortedProducerIds.add(this.upcoming.shift()!.producerId);
     }
   }
 
   /** An abort marker ends the transaction: what the producer writes next belongs to another one. */
-  passMarker(bytes: Uint8Array, at: number, marker: RecordCursor): void {
+  onMarker(bytes: Uint8Array, at: number, marker: RecordCursor): void {
     // A fetch may begin at the marker, after all records of its transaction.
-    this.reach(bytes, at);
+    this.advanceTo(bytes, at);
     if (!marker.next()) return;
     const type = readControlRecordType(marker.bytes, marker.keyAt, marker.keyLength);
-    if (type === controlRecordType.abort) this.aborting.delete(batchProducerId(bytes, at));
+    if (type === controlRecordType.abort) this.abortedProducerIds.delete(batchProducerId(bytes, at));
   }
 }

@@ -2,12 +2,12 @@
 
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 import { isolationLevels } from './list-offsets.ts';
-import { type DecodedRecords, type ReadRecord, readRecords } from './read-records.ts';
+import { type ConsumerRecord, type DecodedRecords, readRecords } from './read-records.ts';
 import { sleep } from './timers.ts';
 
 /** Later versions name topics by their ids. */
@@ -44,7 +44,11 @@ const maxEmptyFetches = 300;
 const pauseMs = 100;
 
 /** The records from `fromOffset`, or the start, up to the present end. Throws KafkaError, NoResponse. */
-export async function* readStored(client: Client, from: TopicPartition, fromOffset = 0): AsyncGenerator<ReadRecord> {
+export async function* readStored(
+  client: Client,
+  from: TopicPartition,
+  fromOffset = 0,
+): AsyncGenerator<ConsumerRecord> {
   const { topic, partition } = from;
   const find = async (at: 'earliest' | 'latest'): Promise<number> =>
     (await client.admin.offsets([{ topic, partition, at }], 'read_committed'))[0]!.offset;

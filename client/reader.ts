@@ -1,11 +1,11 @@
 import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import { type FetchSettings, RecordFetcher } from './fetcher.ts';
 import { type CommittedOffset, GroupMember, type GroupSettings } from './group-member.ts';
-import type { Place } from './list-offsets.ts';
-import type { ReadRecord } from './read-records.ts';
+import type { OffsetSpec } from './list-offsets.ts';
+import type { ConsumerRecord } from './read-records.ts';
 import { monotonicMs, sleep } from './timers.ts';
 
 /** A RegExp, or any other object that tests names. */
@@ -17,9 +17,9 @@ export interface ReaderSettings extends Partial<FetchSettings>, Partial<GroupSet
   /** All partitions of these topics, or, with `group`, the member's share of them. A pattern leaves out internal topics. */
   readonly topics?: readonly string[] | NamePattern;
   /** A manual assignment, instead of `topics`. With `group`, reading starts at its committed offsets. */
-  readonly partitions?: readonly (TopicPartition & { readonly from?: number | Place })[];
+  readonly partitions?: readonly (TopicPartition & { readonly from?: number | OffsetSpec })[];
   /** The default start position. */
-  readonly from?: Place;
+  readonly from?: OffsetSpec;
   /** The auto-commit interval; null disables auto-commit. */
   readonly autoCommitMs?: number | null;
   /** Called when partitions are assigned or revoked. */
@@ -33,7 +33,7 @@ export interface PollOptions {
   readonly maxRecords?: number;
 }
 
-type StartPosition = TopicPartition & { readonly from: number | Place };
+type StartPosition = TopicPartition & { readonly from: number | OffsetSpec };
 
 /** The defaults of Apache Kafka's consumer. */
 const defaultFetch: FetchSettings = {
@@ -69,13 +69,13 @@ export class RecordReader implements AsyncDisposable {
   private readonly settings: ReaderSettings;
   private readonly fetcher: RecordFetcher;
   private readonly member: GroupMember | null;
-  private readonly from: Place;
+  private readonly from: OffsetSpec;
   private preparing: Promise<void> | null = null;
   /** The subscription behind the current assignment; null before the first. */
   private topics: readonly string[] | null = null;
   /** Seeks on manually assigned partitions before the first read. */
-  private readonly sought = new Map<string, number | Place>();
-  private lookedAtMs = 0;
+  private readonly pendingSeeks = new Map<string, number | OffsetSpec>();
+  private refreshedAtMs = 0;
   private committedAtMs = monotonicMs();
   private isClosed = false;
 
@@ -107,34 +107,34 @@ export class RecordReader implements AsyncDisposable {
   async read({
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,
-  }: PollOptions = {}): Promise<ReadRecord[]> {
+  }: PollOptions = {}): Promise<ConsumerRecord[]> {
     if (this.isClosed) throw new NoResponse('closed', 'the reader was closed');
     const endMs = monotonicMs() + maxWaitMs;
     this.member?.use();
     await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
     while (!this.isClosed) {
-      if (!(await this.isPrepared(endMs))) return [];
+      if (!(await this.waitForAssignment(endMs))) return [];
       const records = this.fetcher.take(maxRecords);
       if (records.length > 0) return records;
-      const leftMs = Math.max(0, endMs - monotonicMs());
-      await this.fetcher.more(leftMs);
-      if (leftMs === 0) return this.fetcher.take(maxRecords);
+      const remainingMs = Math.max(0, endMs - monotonicMs());
+      await this.fetcher.more(remainingMs);
+      if (remainingMs === 0) return this.fetcher.take(maxRecords);
     }
     return [];
   }
 
   /** Yields records until the reader is closed. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<ReadRecord, void, void> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void, void> {
     while (!this.isClosed) yield* await this.read({ maxRecords: 1 });
   }
 
   /** Seeks in a partition that is assigned, or will be at the first read. */
-  seek(partition: TopicPartition, from: number | Place): void {
+  seek(partition: TopicPartition, from: number | OffsetSpec): void {
     const name = partitionName(partition);
     const isIn = (partitions: readonly TopicPartition[]): boolean =>
       partitions.some((each) => partitionName(each) === name);
     if (isIn(this.assigned)) this.fetcher.seek(partition, from);
-    else if (this.topics === null && isIn(this.settings.partitions ?? [])) this.sought.set(name, from);
+    else if (this.topics === null && isIn(this.settings.partitions ?? [])) this.pendingSeeks.set(name, from);
     else throw new RangeError(`${name} is not read by this reader`);
   }
 
@@ -178,7 +178,7 @@ export class RecordReader implements AsyncDisposable {
   }
 
   /** Waits until `endMs` for the assignment, and returns whether it is ready. */
-  private async isPrepared(endMs: number): Promise<boolean> {
+  private async waitForAssignment(endMs: number): Promise<boolean> {
     if (this.preparing === null && this.mustPrepare()) {
       this.preparing = this.prepare().finally(() => {
         this.preparing = null;
@@ -199,15 +199,17 @@ export class RecordReader implements AsyncDisposable {
 
   private mustPrepare(): boolean {
     if (this.settings.partitions !== undefined) return this.topics === null;
-    const isOld = monotonicMs() - this.lookedAtMs > this.cluster.settings.metadataMaxAgeMs;
+    const isOld = monotonicMs() - this.refreshedAtMs > this.cluster.settings.metadataMaxAgeMs;
     return this.topics === null || isOld || this.member?.mustJoin === true;
   }
 
   private async prepare(): Promise<void> {
     const { partitions } = this.settings;
     if (partitions !== undefined) {
-      const places = await this.places(partitions);
-      this.fetcher.assign(places.map((each) => ({ ...each, from: this.sought.get(partitionName(each)) ?? each.from })));
+      const places = await this.startPositions(partitions);
+      this.fetcher.assign(
+        places.map((each) => ({ ...each, from: this.pendingSeeks.get(partitionName(each)) ?? each.from })),
+      );
       this.topics = [];
       return;
     }
@@ -215,7 +217,7 @@ export class RecordReader implements AsyncDisposable {
     if (this.member === null) await this.addPartitions(topics);
     else await this.join(this.member, topics);
     this.topics = topics;
-    this.lookedAtMs = monotonicMs();
+    this.refreshedAtMs = monotonicMs();
   }
 
   private async findTopics(): Promise<readonly string[]> {
@@ -255,13 +257,13 @@ export class RecordReader implements AsyncDisposable {
     this.notifyRevoked();
     this.fetcher.assign([]);
     const assigned = await member.join(topics);
-    this.fetcher.assign(await this.places(assigned));
+    this.fetcher.assign(await this.startPositions(assigned));
     this.settings.onAssigned?.(assigned);
   }
 
   /** Partitions without an explicit position resume from the group's committed offsets. */
-  private async places(
-    partitions: readonly (TopicPartition & { readonly from?: number | Place })[],
+  private async startPositions(
+    partitions: readonly (TopicPartition & { readonly from?: number | OffsetSpec })[],
   ): Promise<StartPosition[]> {
     const open = partitions.filter(({ from }) => from === undefined);
     const committed = (await this.member?.committed(open)) ?? [];

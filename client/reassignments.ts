@@ -1,6 +1,6 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorMessage } from '../engine/protocol/errors.ts';
-import { byTopic, partitionName } from './ask-leaders.ts';
+import { byTopic, partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { throwIfError } from './errors.ts';
@@ -32,7 +32,7 @@ export async function listReassignments(
   return new Map(all.map((each) => [partitionName(each), each]));
 }
 
-export interface RefusedReassignment extends TopicPartition {
+export interface RejectedReassignment extends TopicPartition {
   readonly text: string;
 }
 
@@ -41,7 +41,7 @@ export async function alterReassignments(
   client: Client,
   partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
   allowsOtherFactor: boolean,
-): Promise<RefusedReassignment[]> {
+): Promise<RejectedReassignment[]> {
   const topics = [...byTopic(partitions)].map(([name, own]) => {
     const places = own.map(({ partition, replicas }) => ({
       partitionIndex: partition,

@@ -1,6 +1,6 @@
 import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
 import type { ProducerRecord } from './producer.ts';
-import type { ReadRecord } from './read-records.ts';
+import type { ConsumerRecord } from './read-records.ts';
 
 export interface Retry {
   /** The retry topic of the group. */
@@ -14,7 +14,7 @@ export interface Retry {
  * Builds the retry record for `failed`, which may itself come from the retry topic. The broker keeps the first source
  * and the last message in the headers.
  */
-export function retryOf(failed: ReadRecord, { topic, group, error }: Retry): ProducerRecord {
+export function retryOf(failed: ConsumerRecord, { topic, group, error }: Retry): ProducerRecord {
   const headers = [
     ...failed.headers,
     { key: deadLetterHeader.topic, value: failed.topic },

@@ -2,7 +2,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { DescribeShareGroupOffsetsResponseGroup } from '../engine/protocol/generated/describe-share-group-offsets-response.js';
-import { byTopic } from './ask-leaders.ts';
+import { byTopic } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import type { PartitionOffset } from './delete-records.ts';

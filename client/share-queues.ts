@@ -2,7 +2,7 @@
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
 import type { ShareProgress } from '../engine/protocol/share-progress.ts';
-import { byTopic, isError, partitionName } from './ask-leaders.ts';
+import { byTopic, isError, partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { type ShareOffset, shareGroupOffsets } from './share-groups.ts';
@@ -41,11 +41,11 @@ export async function shareQueues(client: Client, group: string): Promise<Partit
   const offsets = await shareGroupOffsets(client, group);
   const reports = new Map<string, LeaderReport>();
   for (const [topic, own] of byTopic(offsets)) {
-    const known = await orNothing(client.admin.topic(topic));
+    const known = await orUndefined(client.admin.topic(topic));
     const leaders = new Map(known?.partitions.map(({ partition, leader }) => [partition, leader]));
     const asked = Array.from(
       Map.groupBy(own, ({ partition }) => leaders.get(partition) ?? -1),
-      async ([node, led]) => (node < 0 ? [] : await orNothing(askLeader(client, node, group, known!.id, led))),
+      async ([node, led]) => (node < 0 ? [] : await orUndefined(queryLeader(client, node, group, known!.id, led))),
     );
     for (const found of await Promise.all(asked)) for (const [name, report] of found ?? []) reports.set(name, report);
   }
@@ -53,7 +53,7 @@ export async function shareQueues(client: Client, group: string): Promise<Partit
 }
 
 /** A deleted topic or unavailable leader leaves its counts unknown, without failing the others. */
-async function orNothing<T>(response: Promise<T>): Promise<T | undefined> {
+async function orUndefined<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;
   } catch (error) {
@@ -62,7 +62,7 @@ async function orNothing<T>(response: Promise<T>): Promise<T | undefined> {
   }
 }
 
-async function askLeader(
+async function queryLeader(
   client: Client,
   node: number,
   groupId: string,

@@ -4,14 +4,14 @@ import { errorCode } from '../engine/protocol/errors.ts';
 import { BatchBuilder } from '../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../native-bindings/checksum.ts';
 import { compression } from '../native-bindings/compression.ts';
-import { byTopic, partitionName } from './ask-leaders.ts';
+import { byTopic, partitionName } from './call-leaders.ts';
 import type { CallOptions, Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 import type { NamedHeader } from './read-records.ts';
 import { monotonicMs, sleep, wallMs } from './timers.ts';
 
-export interface PlacedRecord extends TopicPartition {
+export interface PartitionedRecord extends TopicPartition {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly NamedHeader[];
@@ -65,7 +65,7 @@ export class TransactionWriter {
   /** Fences any earlier writer with this transactional ID, and ends its open transaction. */
   begin(): Promise<void> {
     const request = { transactionalId: this.transactionalId, transactionTimeoutMs };
-    return this.whenFree(async () => {
+    return this.retryWhileBusy(async () => {
       const response = await this.client.call(apiKey.InitProducerId, request, this.toCoordinator);
       this.producerId = response.producerId;
       this.producerEpoch = response.producerEpoch;
@@ -75,13 +75,13 @@ export class TransactionWriter {
   }
 
   /** After an error the writer must `begin` again. */
-  async commit(records: readonly PlacedRecord[]): Promise<void> {
+  async commit(records: readonly PartitionedRecord[]): Promise<void> {
     const error = await this.tryCommit(records);
     if (error !== null) throw error.error;
   }
 
   /** Like `commit`, but after a rejection the writer can continue without `begin`, which would fence a newer writer. */
-  async tryCommit(records: readonly PlacedRecord[]): Promise<TopicRejection | null> {
+  async tryCommit(records: readonly PartitionedRecord[]): Promise<TopicRejection | null> {
     if (records.length === 0) return null;
     const batches = [...Map.groupBy(records, partitionName).values()];
     const notAdded = await this.addPartitions(batches.map(([first]) => first!));
@@ -112,7 +112,7 @@ export class TransactionWriter {
     const options = { ...this.toCoordinator, newestVersion: versions.addPartitions };
     let failed: { readonly topic: string; readonly code: number } | undefined;
     try {
-      await this.whenFree(async () => {
+      await this.retryWhileBusy(async () => {
         const response = await this.client.call(apiKey.AddPartitionsToTxn, request, options);
         const results = response.resultsByTopicV3AndBelow.flatMap(({ name: topic, resultsByPartition }) =>
           resultsByPartition.map(({ partitionErrorCode: code }) => ({ topic, code })),
@@ -127,7 +127,7 @@ export class TransactionWriter {
     }
   }
 
-  private async produce(records: readonly PlacedRecord[]): Promise<void> {
+  private async produce(records: readonly PartitionedRecord[]): Promise<void> {
     const { topic, partition } = records[0]!;
     const name = partitionName({ topic, partition });
     const { transactionalId, producerId, producerEpoch } = this;
@@ -152,10 +152,10 @@ export class TransactionWriter {
     const { transactionalId, producerId, producerEpoch } = this;
     const request = { transactionalId, producerId, producerEpoch, committed };
     const options = { ...this.toCoordinator, newestVersion: versions.end };
-    return this.whenFree(async () => (await this.client.call(apiKey.EndTxn, request, options)).errorCode);
+    return this.retryWhileBusy(async () => (await this.client.call(apiKey.EndTxn, request, options)).errorCode);
   }
 
-  private async whenFree(ask: () => Promise<number>): Promise<void> {
+  private async retryWhileBusy(ask: () => Promise<number>): Promise<void> {
     const giveUpAtMs = monotonicMs() + requestWaitMs;
     for (let code = await ask(); code !== 0; code = await ask()) {
       const isFenced = code === errorCode.PRODUCER_FENCED || code === errorCode.INVALID_PRODUCER_EPOCH;

@@ -1,5 +1,5 @@
 import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionName } from './ask-leaders.ts';
+import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
 import { KafkaError, NoResponse } from './errors.ts';

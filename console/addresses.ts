@@ -4,7 +4,7 @@ export function path(parts: TemplateStringsArray, ...words: readonly (string | n
 }
 
 /** Browsers resolve `.` and `..` as relative path segments, even when encoded. */
-const isStep = (name: string): boolean => name === '.' || name === '..';
+const isDotSegment = (name: string): boolean => name === '.' || name === '..';
 
 /** The path of a subject. */
 export function subjectPath(subject: string): string {
@@ -12,7 +12,7 @@ export function subjectPath(subject: string): string {
 }
 
 /** Prefixes the subjects `.` and `..` with the default context (`:.:NAME`), so that they can appear in a path. */
-export const pathName = (subject: string): string => (isStep(subject) ? `:.:${subject}` : subject);
+export const pathName = (subject: string): string => (isDotSegment(subject) ? `:.:${subject}` : subject);
 
 /** The address of a group's route, with the group and other parameters in the query. */
 export function groupAddress(name: string, route = '', parameters: Readonly<Record<string, string>> = {}): string {
@@ -20,4 +20,4 @@ export function groupAddress(name: string, route = '', parameters: Readonly<Reco
 }
 
 /** A route relative to the page, because a proxy may serve the console below a path. */
-export const served = (route: string): string => `.${route}`;
+export const relativeUrl = (route: string): string => `.${route}`;

@@ -1,10 +1,10 @@
 /** Requests to the server that this page came from. */
-import { path, served } from './addresses.ts';
+import { path, relativeUrl } from './addresses.ts';
 import { readJson, writeJson } from './json-text.ts';
 import { Rejection } from './rejection.ts';
 
-export async function ask<Response>(path: string, method = 'GET', body?: unknown): Promise<Response> {
-  const response = await fetch(served(path), {
+export async function callApi<Response>(path: string, method = 'GET', body?: unknown): Promise<Response> {
+  const response = await fetch(relativeUrl(path), {
     method,
     ...(body !== undefined && { headers: { 'Content-Type': 'application/json' }, body: writeJson(body) }),
   });
@@ -17,7 +17,7 @@ export async function ask<Response>(path: string, method = 'GET', body?: unknown
 /** Only bearer tokens need a redirect: for Basic authentication, the browser prompts by itself. */
 function reauthenticate({ headers }: Response): void {
   if (!/^Bearer/i.test(headers.get('www-authenticate') ?? '')) return;
-  location.assign(served(`/log-in?${new URLSearchParams({ next: location.pathname + location.hash })}`));
+  location.assign(relativeUrl(`/log-in?${new URLSearchParams({ next: location.pathname + location.hash })}`));
 }
 
 /** A reverse proxy may respond with HTML instead of JSON. */
@@ -31,7 +31,7 @@ let cluster: Promise<string> | undefined;
 
 /** The REST proxy's path prefix for this cluster. */
 export async function restRoot(): Promise<string> {
-  cluster ??= ask<{ data: { cluster_id: string }[] }>('/v3/clusters').then(({ data }) => data[0]!.cluster_id);
+  cluster ??= callApi<{ data: { cluster_id: string }[] }>('/v3/clusters').then(({ data }) => data[0]!.cluster_id);
   try {
     return path`/v3/clusters/${await cluster}`;
   } catch (error) {

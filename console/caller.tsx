@@ -1,7 +1,7 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { served } from './addresses.ts';
-import { ask } from './api.ts';
+import { relativeUrl } from './addresses.ts';
+import { callApi } from './api.ts';
 import { useAction } from './data.ts';
 import { type AclOperation, useDenial } from './page-access.tsx';
 import { Problem } from './parts.tsx';
@@ -18,7 +18,7 @@ export interface Caller {
 export const anybody: Caller = { name: null, mayChange: true, logsOut: null };
 export const CallerContext = createContext(anybody);
 
-interface ChangesProps {
+interface WriteControlsProps {
   readonly needs?: AclOperation;
   /** A reason from `useDenialsOn`, which disables the controls too. */
   readonly denial?: string | undefined;
@@ -26,7 +26,7 @@ interface ChangesProps {
 }
 
 /** Controls that change something. Read-only callers do not see them, and they are disabled without the ACL in `needs`. */
-export function Changes({ needs, denial: otherDenial, children }: ChangesProps) {
+export function WriteControls({ needs, denial: otherDenial, children }: WriteControlsProps) {
   const denial = useDenial(needs) ?? otherDenial;
   if (!useContext(CallerContext).mayChange) return null;
   if (denial === undefined) return children;
@@ -38,7 +38,7 @@ export function Changes({ needs, denial: otherDenial, children }: ChangesProps) 
   );
 }
 
-/** Hides the `Changes` within it if `isReadOnly`. */
+/** Hides the `WriteControls` within it if `isReadOnly`. */
 export function ReadOnly({
   isReadOnly,
   children,
@@ -75,13 +75,13 @@ export function User() {
 }
 
 async function endSession(): Promise<void> {
-  const { url } = await ask<{ url: string | null }>('/log-out', 'POST');
-  location.assign(url ?? served('/'));
+  const { url } = await callApi<{ url: string | null }>('/log-out', 'POST');
+  location.assign(url ?? relativeUrl('/'));
 }
 
 /** Browsers cache the password, and honour a request to clear it only in a secure context. */
 async function forgetPassword(): Promise<void> {
   if (!isSecureContext) throw new Error('Close the browser to clear your password.');
-  await ask('/console/api/log-out', 'POST');
+  await callApi('/console/api/log-out', 'POST');
   location.reload();
 }

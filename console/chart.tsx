@@ -44,7 +44,7 @@ export function Chart({ title, atMs, lines, show, sync, isStepped = false }: Cha
         // The axis reaches at least 1, to avoid tiny fractions of a record.
         scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.05, 1)] } },
         axes: [
-          { ...axis, values: hours },
+          { ...axis, values: timeTickLabels },
           { ...axis, size: 72, values: (_, splits) => splits.map(show) },
         ],
         series: [
@@ -86,7 +86,7 @@ function legendValue(show: (value: number) => string) {
 }
 
 /** `03:10` */
-function hours(_: uPlot, seconds: readonly number[]): string[] {
+function timeTickLabels(_: uPlot, seconds: readonly number[]): string[] {
   return seconds.map((each, index) => {
     const [day = '', clock = ''] = time(each * 1000).split(' ');
     const isShort = seconds.length > 1 && seconds[1]! - seconds[0]! < 60;

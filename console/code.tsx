@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
 import { blockEnds, tokensOf } from './code-lines.ts';
-import { type DifferentLine, differences } from './differences.ts';
+import { type DiffLine, diffLines } from './diff-lines.ts';
 
 const linesAtOnce = 1000;
 
@@ -26,10 +26,8 @@ export function Code({ text, before }: { readonly text: string; readonly before?
   const [max, setMax] = useState(linesAtOnce);
   const { lines, ends } = useMemo(() => {
     const now = text.trimEnd().split('\n');
-    const all: DifferentLine[] =
-      before === undefined
-        ? now.map((line) => ({ kind: 'same', line }))
-        : differences(before.trimEnd().split('\n'), now);
+    const all: DiffLine[] =
+      before === undefined ? now.map((line) => ({ kind: 'same', line })) : diffLines(before.trimEnd().split('\n'), now);
     return { lines: all, ends: blockEnds(all.map(({ kind, line }) => (kind === 'removed' ? '' : line))) };
   }, [text, before]);
   const toggle = (index: number): void =>

@@ -4,7 +4,7 @@
  */
 
 /** A number that would not survive a round trip through JavaScript: 9007199254740993, 1.0 or 1e400. */
-class WrittenNumber {
+class RawNumber {
   readonly text: string;
 
   constructor(text: string) {
@@ -28,7 +28,7 @@ export function readJson(text: string): unknown {
   const word = /"|-?\d[\d.eE+-]*/g;
   for (let found = word.exec(text); found !== null; found = word.exec(text)) {
     const [number] = found;
-    if (number === '"') word.lastIndex = endOfText(text, found.index) + 1;
+    if (number === '"') word.lastIndex = endOfString(text, found.index) + 1;
     else if (String(Number(number)) !== number) {
       parts.push(text.slice(copied, found.index), `"${mark}${number}"`);
       copied = word.lastIndex;
@@ -36,18 +36,18 @@ export function readJson(text: string): unknown {
   }
   if (copied === 0) return value;
   return JSON.parse(`${parts.join('')}${text.slice(copied)}`, (_, each) =>
-    typeof each === 'string' && each.startsWith(mark) ? new WrittenNumber(each.slice(mark.length)) : each,
+    typeof each === 'string' && each.startsWith(mark) ? new RawNumber(each.slice(mark.length)) : each,
   );
 }
 
 /** `indent` is the number of spaces for each level; without it, everything is on one line. */
 export function writeJson(value: unknown, indent?: number): string {
-  const text = JSON.stringify(value, (_, each) => (each instanceof WrittenNumber ? `${mark}${each}` : each), indent);
+  const text = JSON.stringify(value, (_, each) => (each instanceof RawNumber ? `${mark}${each}` : each), indent);
   return text.replaceAll(marked, '$1');
 }
 
 /** The index of the closing quote of the string that begins at `start`. */
-function endOfText(json: string, start: number): number {
+function endOfString(json: string, start: number): number {
   for (let end = json.indexOf('"', start + 1); ; end = json.indexOf('"', end + 1)) {
     let before = end;
     while (json[before - 1] === '\\') before--;

@@ -1,7 +1,7 @@
 import { Fragment, render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Confirmations } from './agreement.tsx';
-import { ask } from './api.ts';
+import { callApi } from './api.ts';
 import { anybody, type Caller, CallerContext, User } from './caller.tsx';
 import { useData } from './data.ts';
 import { PageAccess } from './page-access.tsx';
@@ -54,7 +54,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const places = Object.values(sections).flatMap((section) => Object.entries(section));
 
 /** The parts of the address after the `#`. Names may contain any character. */
-function readPlace(): string[] {
+function readRoute(): string[] {
   const parts = location.hash.replace(/^#\/?/, '').split('/');
   try {
     return parts.map(decodeURIComponent);
@@ -65,9 +65,9 @@ function readPlace(): string[] {
 }
 
 function App() {
-  const [place, setPlace] = useState(readPlace);
+  const [place, setPlace] = useState(readRoute);
   useEffect(() => {
-    const changed = (): void => setPlace(readPlace());
+    const changed = (): void => setPlace(readRoute());
     addEventListener('hashchange', changed);
     return () => removeEventListener('hashchange', changed);
   }, []);
@@ -77,7 +77,7 @@ function App() {
   useEffect(() => {
     pages.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [current]);
-  const { value: caller = anybody } = useData(() => ask<Caller>('/console/api/user'), []);
+  const { value: caller = anybody } = useData(() => callApi<Caller>('/console/api/user'), []);
   const title = places.find(([, to]) => to === current)?.[0] ?? 'Overview';
   useEffect(() => {
     document.title = [name, title, 'Millrace'].filter(Boolean).join(' · ');

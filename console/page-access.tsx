@@ -1,7 +1,7 @@
 /** The caller's access restrictions on the current page. */
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { ask } from './api.ts';
+import { callApi } from './api.ts';
 import { useData } from './data.ts';
 
 export type AclOperation = 'Read' | 'Write' | 'Create' | 'Delete' | 'Alter' | 'AlterConfigs';
@@ -45,8 +45,8 @@ function resourceOf(kind: string, name: string): Record<string, string> {
   return kind === 'groups' ? { group: name } : {};
 }
 
-function askDenials(resource: Record<string, string>): Promise<Denials> {
-  return ask<Denials>(`/console/api/denied-operations?${new URLSearchParams(resource)}`);
+function fetchDenials(resource: Record<string, string>): Promise<Denials> {
+  return callApi<Denials>(`/console/api/denied-operations?${new URLSearchParams(resource)}`);
 }
 
 /** Shows a notice if the page may be incomplete. `place` holds the segments of the page's path. */
@@ -60,11 +60,11 @@ export function PageAccess({
   const lists = listsByPage.get([kind, name && '*', part].filter(Boolean).join('/'));
   const load = async () => ({
     lists,
-    gaps: await Promise.all((lists ?? []).map((of) => ask<string[]>(`/console/api/gaps?of=${of}`))),
+    gaps: await Promise.all((lists ?? []).map((of) => callApi<string[]>(`/console/api/gaps?of=${of}`))),
   });
   const { value, problem } = useData(load, [lists], refreshMs);
   // If this fails, the actions stay enabled, and the brokers decide.
-  const { value: denials } = useData(() => askDenials(resourceOf(kind, name)), [], refreshMs);
+  const { value: denials } = useData(() => fetchDenials(resourceOf(kind, name)), [], refreshMs);
   const gaps = value?.lists === lists ? value?.gaps.flat() : undefined;
   const notice = problem === '' ? gaps?.join('\n') : `This page may be incomplete: ${problem}`;
   return (
@@ -97,7 +97,7 @@ export function useDenialsOn(
     .sort();
   const load = async () => {
     const byName = new Map<string, Denials>();
-    for (const name of checked) byName.set(name, await askDenials({ [kind]: name }));
+    for (const name of checked) byName.set(name, await fetchDenials({ [kind]: name }));
     return byName;
   };
   const { value } = useData(load, [JSON.stringify(checked)], refreshMs);

@@ -12,7 +12,7 @@ export function Problem({ text }: { readonly text: string }) {
 }
 
 /** A success message, for actions with no other visible effect. */
-export function Done({ text }: { readonly text: string }) {
+export function SuccessMessage({ text }: { readonly text: string }) {
   return (
     <p class="good" role="status">
       {text}
@@ -23,7 +23,7 @@ export function Done({ text }: { readonly text: string }) {
 const maxNamed = 10;
 
 /** Lists the items omitted from a page, so that it is not mistaken for complete. */
-export function LeftOut({
+export function OmittedNotice({
   reason,
   names = [],
 }: {

@@ -3,21 +3,25 @@ import { fieldOf } from './forms.ts';
 
 /** Labels for positions in a topic, keyed by the server's name for them. */
 const places = { earliest: 'the beginning', latest: 'the end', offset: 'an offset', time: 'a time' } as const;
-export type PlaceKind = keyof typeof places;
+export type PositionKind = keyof typeof places;
 
-interface PlaceProps {
+interface PositionProps {
   readonly label: string;
-  readonly kinds: readonly PlaceKind[];
+  readonly kinds: readonly PositionKind[];
 }
 
-/** Fields for a position in a topic. `placeOf` reads them. */
-export function Place({ label, kinds }: PlaceProps) {
+/** Fields for a position in a topic. `positionOf` reads them. */
+export function PositionFields({ label, kinds }: PositionProps) {
   const [kind, setKind] = useState(kinds[0]!);
   return (
     <>
       <label>
         {label}
-        <select name="place" value={kind} onChange={({ currentTarget }) => setKind(currentTarget.value as PlaceKind)}>
+        <select
+          name="place"
+          value={kind}
+          onChange={({ currentTarget }) => setKind(currentTarget.value as PositionKind)}
+        >
           {kinds.map((each) => (
             <option key={each} value={each}>
               {places[each]}
@@ -25,13 +29,13 @@ export function Place({ label, kinds }: PlaceProps) {
           ))}
         </select>
       </label>
-      <PlaceValue kind={kind} />
+      <PositionValue kind={kind} />
     </>
   );
 }
 
 /** The offset or time field, if the position needs one. */
-export function PlaceValue({ kind }: { readonly kind: string }) {
+export function PositionValue({ kind }: { readonly kind: string }) {
   if (kind === 'offset') {
     return (
       <label>
@@ -49,7 +53,7 @@ export function PlaceValue({ kind }: { readonly kind: string }) {
 }
 
 /** The entered position in the server's format. Times are sent in UTC, since the server's time zone may differ. */
-export function placeOf(form: HTMLFormElement): string {
+export function positionOf(form: HTMLFormElement): string {
   const kind = fieldOf(form, 'place');
   if (kind === 'offset') return fieldOf(form, 'offset');
   return kind === 'time' ? new Date(fieldOf(form, 'time')).toISOString() : kind;

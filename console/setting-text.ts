@@ -31,14 +31,14 @@ export function readableValue(name: string, value: string | null): string | null
   return `${Number((amount / 1024 ** power).toFixed(1))} ${'KMGT'[power - 1]}iB${isRate(name) ? '/s' : ''}`;
 }
 
-/** An example of what `typedValue` accepts for this setting; empty if it has no unit. */
+/** An example of what `toConfigUnit` accepts for this setting; empty if it has no unit. */
 export function unitHint(name: string): string {
   if (unitMsOf(name) !== undefined) return 'You can add a unit: ms, s, min, h or d.';
   return isSize(name) ? 'You can add a unit, such as MB or GiB.' : '';
 }
 
 /** Converts `7d` or `1 GiB` to the config's own unit. Other text is passed on for the broker to validate. */
-export function typedValue(name: string, text: string): string {
+export function toConfigUnit(name: string, text: string): string {
   const [, digits, word = ''] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*$/i.exec(text) ?? [];
   const unitMs = unitMsOf(name);
   const units: Record<string, number> = unitMs !== undefined ? timeUnits : isSize(name) ? sizeUnits : {};

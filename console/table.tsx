@@ -74,7 +74,7 @@ export function List<Row>({ columns, rows, textOf, empty, searchLabel = 'Search'
   const [max, setMax] = useState(rowsAtOnce);
   if (rows === undefined) return <Loading />;
   const found = rows.filter((row) => textOf(row).toLowerCase().includes(wanted.trim().toLowerCase()));
-  const sorted = inOrder(found, columns[order.column]!.by, order.isFalling);
+  const sorted = sortRows(found, columns[order.column]!.by, order.isFalling);
   return (
     <>
       <div class="row">
@@ -96,7 +96,7 @@ export function List<Row>({ columns, rows, textOf, empty, searchLabel = 'Search'
       ) : (
         <div class="scroll">
           <table class="list">
-            <Heads columns={columns} sample={found[0]!} order={order} setOrder={setOrder} />
+            <TableHead columns={columns} sample={found[0]!} order={order} setOrder={setOrder} />
             <tbody>
               {sorted.slice(0, max).map((row) => (
                 <tr key={textOf(row)}>
@@ -128,14 +128,14 @@ interface Order {
   readonly isFalling: boolean;
 }
 
-interface HeadsProps<Row> {
+interface TableHeadProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly sample: Row;
   readonly order: Order;
   readonly setOrder: (order: Order) => void;
 }
 
-function Heads<Row>({ columns, sample, order, setOrder }: HeadsProps<Row>) {
+function TableHead<Row>({ columns, sample, order, setOrder }: TableHeadProps<Row>) {
   return (
     <thead>
       <tr>
@@ -157,7 +157,7 @@ function Heads<Row>({ columns, sample, order, setOrder }: HeadsProps<Row>) {
   );
 }
 
-function inOrder<Row>(rows: readonly Row[], by: Column<Row>['by'], isFalling: boolean): Row[] {
+function sortRows<Row>(rows: readonly Row[], by: Column<Row>['by'], isFalling: boolean): Row[] {
   const compare = (a: string | number, b: string | number): number => (a < b ? -1 : a > b ? 1 : 0);
   const keyed = rows.map((row) => ({ row, key: by(row) }));
   keyed.sort((a, b) => (isFalling ? compare(b.key, a.key) : compare(a.key, b.key)));

@@ -13,14 +13,14 @@ export const countOrUnknown = (value: number | null): string => (value === null 
 export function size(diskBytes: number | null, tieredRecords = 0): string {
   const onDisk = diskBytes === null ? '?' : bytes(diskBytes);
   if (tieredRecords === 0) return onDisk;
-  const inTier = `${countOf(tieredRecords, 'record')} in tiered storage`;
+  const inTier = `${pluralize(tieredRecords, 'record')} in tiered storage`;
   return diskBytes === 0 ? inTier : `${onDisk} and ${inTier}`;
 }
 
 /** Apache Kafka does not report tiered bytes, so its records are counted instead. Empty if nothing is tiered. */
 export function tieredSize(tieredBytes: number | undefined, tieredRecords = 0): string {
   if (tieredBytes !== undefined) return bytes(tieredBytes);
-  return tieredRecords === 0 ? '' : countOf(tieredRecords, 'record');
+  return tieredRecords === 0 ? '' : pluralize(tieredRecords, 'record');
 }
 
 const timeUnits = [
@@ -33,11 +33,11 @@ const timeUnits = [
 /** `7 days`, `1.5 hours` or `250 ms` */
 export function timeSpan(ms: number): string {
   const [name, unitMs] = timeUnits.find(([, each]) => ms >= each) ?? [];
-  return name === undefined ? `${Math.round(ms)} ms` : countOf(Number((ms / unitMs!).toFixed(1)), name);
+  return name === undefined ? `${Math.round(ms)} ms` : pluralize(Number((ms / unitMs!).toFixed(1)), name);
 }
 
 /** `1 record`, `3 records` */
-export const countOf = (value: number, thing: string): string => `${count(value)} ${thing}${value === 1 ? '' : 's'}`;
+export const pluralize = (value: number, thing: string): string => `${count(value)} ${thing}${value === 1 ? '' : 's'}`;
 
 /** `0.4 ms`, `35 ms` or `2.5 s` */
 export function duration(ms: number): string {

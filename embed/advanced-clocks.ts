@@ -21,7 +21,7 @@ export function forgetClock(clusterId: string): void {
   offsetsMs.delete(clusterId);
 }
 
-export function followClock(clusterId: string, listener: Listener): Disposable {
+export function onClockAdvance(clusterId: string, listener: Listener): Disposable {
   listeners.set(listener, clusterId);
   return { [Symbol.dispose]: () => listeners.delete(listener) };
 }

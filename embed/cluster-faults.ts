@@ -13,7 +13,7 @@ import { AddedFault } from './added-fault.ts';
 import { announceAdvance, forgetClock } from './advanced-clocks.ts';
 import type { BrokerClock, ExpelOptions, FaultRule, Faults, MoveOptions } from './fault-types.ts';
 import type { Member } from './member.ts';
-import { connected, waitForMetadataPropagation, waitUntil } from './talk.ts';
+import { connectClient, waitForMetadataPropagation, waitUntil } from './talk.ts';
 
 /** Bounded because every client request is matched against all rules. */
 const maxRules = 1000;
@@ -158,7 +158,7 @@ export class ClusterFaults implements Faults, BrokerClock {
   private connect(): Promise<Client> {
     const addresses = this.reachable.map(({ address }) => address);
     if (addresses.length === 0) throw new Error('every node is stopped or isolated');
-    return connected(addresses.join(','));
+    return connectClient(addresses.join(','));
   }
 
   private async move(options: MoveOptions, find: (client: Client) => Promise<TopicPartition>): Promise<number> {
@@ -180,7 +180,7 @@ export class ClusterFaults implements Faults, BrokerClock {
   private async untilAll(missing: (client: Client, node: number) => Promise<string | undefined>): Promise<void> {
     await Promise.all(
       this.reachable.map(async ({ id, address }) => {
-        await using client = await connected(address);
+        await using client = await connectClient(address);
         await waitUntil(() => missing(client, id), { timeoutMs: agreementTimeoutMs });
       }),
     );

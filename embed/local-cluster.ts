@@ -8,7 +8,7 @@ import { ClusterFaults } from './cluster-faults.ts';
 import { guardHome, newHome, removeHome } from './home.ts';
 import { Member } from './member.ts';
 import { RefusedStart } from './node-process.ts';
-import { directoryOf, embeddedProperties, givenProperties, type NodePlace } from './properties.ts';
+import { directoryOf, embeddedProperties, givenProperties, type NodeLayout } from './properties.ts';
 import { createTopics, groupIsStable, produce, readTopic, waitForMetadataPropagation } from './talk.ts';
 import type { Broker, ClusterOptions, GroupOptions, NewRecord, ReadOptions, StoredRecord, Topics } from './types.ts';
 
@@ -127,7 +127,7 @@ function members(options: ClusterOptions, count: number, home: string | null, fa
   const given = givenProperties(options.properties ?? {});
   const root = home ?? resolve(options.directory!);
   const newClusterId = count === 1 ? null : clusterIdIn(root, home === null);
-  const places: NodePlace[] = Array.from({ length: count }, (_, index) => {
+  const places: NodeLayout[] = Array.from({ length: count }, (_, index) => {
     const id = index + 1;
     return { id, controllerPort: 0, directory: directoryOf(root, id, count) };
   });

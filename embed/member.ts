@@ -1,11 +1,11 @@
 import { addressText } from '../client/addresses.ts';
 import type { Uuid } from '../engine/base/brands.ts';
 import { NodeProcess } from './node-process.ts';
-import type { NodePlace } from './properties.ts';
+import type { NodeLayout } from './properties.ts';
 import type { ClusterNode, LogLevel } from './types.ts';
 
 export interface MemberOptions {
-  readonly place: NodePlace;
+  readonly place: NodeLayout;
   /** The client port. Unless specified, it is 0 until the first start. */
   readonly port: number;
   /** Builds the properties for a given client port. */

@@ -45,7 +45,7 @@ export class NodeProcess {
   private readonly child: ChildProcess;
   private readonly exited: Promise<unknown>;
   /** The node handles one command at a time. */
-  private lastOrder: Promise<unknown> = Promise.resolve();
+  private lastCommand: Promise<unknown> = Promise.resolve();
   private isEnding = false;
 
   constructor() {
@@ -62,13 +62,13 @@ export class NodeProcess {
 
   /** Resolves to a port that the node holds for its controller. Rejects with RefusedStart. */
   async holdPort(): Promise<number> {
-    return (await this.order({ kind: 'hold' }, 'held')).port;
+    return (await this.sendCommand({ kind: 'hold' }, 'held')).port;
   }
 
   /** Resolves when the node is ready. Rejects with RefusedStart. */
   async start(order: Extract<EmbeddedCommand, { kind: 'start' }>): Promise<Serving> {
-    const serving = this.order(order, 'serving');
-    this.lastOrder = Promise.allSettled([serving]);
+    const serving = this.sendCommand(order, 'serving');
+    this.lastCommand = Promise.allSettled([serving]);
     const report = await serving;
     this.child.unref();
     this.child.channel?.unref();
@@ -77,7 +77,7 @@ export class NodeProcess {
 
   /** Also resolves if the node exits first. */
   async refreshFaults(): Promise<void> {
-    this.lastOrder = this.lastOrder.then(async () => {
+    this.lastCommand = this.lastCommand.then(async () => {
       const { child } = this;
       child.ref();
       this.send({ kind: 'refreshFaults' });
@@ -85,10 +85,10 @@ export class NodeProcess {
       if (!this.isEnding) child.unref();
       child.channel?.unref();
     });
-    await this.lastOrder;
+    await this.lastCommand;
   }
 
-  private async order<Kind extends EmbeddedReport['kind']>(
+  private async sendCommand<Kind extends EmbeddedReport['kind']>(
     order: EmbeddedCommand,
     response: Kind,
   ): Promise<Extract<EmbeddedReport, { kind: Kind }>> {
@@ -116,7 +116,7 @@ export class NodeProcess {
   /** Shuts the node down cleanly. Rejects if that fails. */
   async stop(): Promise<void> {
     if (!this.isRunning) return;
-    this.expectEnd();
+    this.expectExit();
     this.send({ kind: 'stop' });
     await this.exited;
     const { exitCode, signalCode } = this.child;
@@ -124,14 +124,14 @@ export class NodeProcess {
   }
 
   async kill(): Promise<void> {
-    this.expectEnd();
+    this.expectExit();
     this.child.kill('SIGKILL');
     await this.exited;
   }
 
   /** Disconnects from the node, which then removes its temporary directory and exits. */
   async leave(): Promise<void> {
-    this.expectEnd();
+    this.expectExit();
     if (this.child.connected) this.child.disconnect();
     const late = setTimeout(() => this.child.kill('SIGKILL'), leaveTimeoutMs);
     await this.exited;
@@ -139,7 +139,7 @@ export class NodeProcess {
   }
 
   /** Keeps this process running until the node has ended. */
-  private expectEnd(): void {
+  private expectExit(): void {
     this.isEnding = true;
     this.child.ref();
   }

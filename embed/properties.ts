@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-export interface NodePlace {
+export interface NodeLayout {
   readonly id: number;
   /** 0 until it is known. */
   controllerPort: number;
@@ -36,8 +36,8 @@ const standsSoon = {
 
 /** The properties of a small, fast-starting local node. */
 export function embeddedProperties(
-  place: NodePlace,
-  nodes: readonly NodePlace[],
+  place: NodeLayout,
+  nodes: readonly NodeLayout[],
   port: number,
 ): Record<string, string> {
   const copies = String(Math.min(nodes.length, 3));

@@ -3,7 +3,7 @@
 import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
 import { type Client, connect } from '../client/client.ts';
 import { KafkaError } from '../client/errors.ts';
-import type { ReadRecord } from '../client/read-records.ts';
+import type { ConsumerRecord } from '../client/read-records.ts';
 import { monotonicMs, sleep } from '../client/timers.ts';
 import { apiKey } from '../engine/protocol/api-table.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
@@ -23,7 +23,7 @@ const defaultTimeoutMs = 30_000;
 const lookAgainMs = 5;
 
 /** Each call uses its own connection, so that no open connection keeps the test process alive. */
-export function connected(address: string): Promise<Client> {
+export function connectClient(address: string): Promise<Client> {
   return connect({ bootstrap: address, clientId: helperClientId, retryBackoffMs: 10 });
 }
 
@@ -45,7 +45,7 @@ export async function waitUntil(
 export async function createTopics(nodes: readonly ClusterNode[], topics: Topics, mayExist = false): Promise<void> {
   const wanted = Array.isArray(topics) ? topics.map((name: string) => [name, {}] as const) : Object.entries(topics);
   if (wanted.length === 0) return;
-  await using client = await connected(
+  await using client = await connectClient(
     running(nodes)
       .map(({ address }) => address)
       .join(','),
@@ -78,7 +78,7 @@ export async function waitForMetadataPropagation(
   if (expected.length === 1) return;
   await Promise.all(
     expected.map(async ({ id, address }) => {
-      await using client = await connected(address);
+      await using client = await connectClient(address);
       await waitUntil(async () => {
         const known = topics.map((name) => ({ name }));
         const response = await client.call(apiKey.Metadata, { topics: known }, { node: id });
@@ -100,7 +100,7 @@ export async function produce(
   records: readonly (NewRecord | string)[],
   nowMs: number,
 ): Promise<void> {
-  await using client = await connected(address);
+  await using client = await connectClient(address);
   await using producer = client.producer();
   await Promise.all(
     records.map((record) => {
@@ -123,7 +123,7 @@ export async function readTopic(
   const { as = 'text', committed = false, count = 0, timeoutMs = defaultTimeoutMs } = options;
   const isolation = committed ? 'read_committed' : 'read_uncommitted';
   const endMs = monotonicMs() + timeoutMs;
-  await using client = await connected(address);
+  await using client = await connectClient(address);
   const partitions = await partitionsOf(client, topic, options.partition);
   const ends = await client.admin.offsets(
     partitions.map((each) => ({ ...each, at: 'latest' as const })),
@@ -134,7 +134,7 @@ export async function readTopic(
     isolation,
     fetchWaitMs: 50,
   });
-  const found: ReadRecord[] = [];
+  const found: ConsumerRecord[] = [];
   const isAtEnd = () => {
     const positions = reader.positions;
     return ends.every(({ partition, offset }) =>
@@ -173,7 +173,7 @@ async function partitionsOf(client: Client, topic: string, only: number | undefi
 
 export async function groupIsStable(address: string, group: string, options: GroupOptions): Promise<void> {
   const { members = 1 } = options;
-  await using client = await connected(address);
+  await using client = await connectClient(address);
   await waitUntil(async () => {
     const found = await describeAnyGroup(client, group).catch((error: unknown) => {
       // The group does not exist until its first member joins.

@@ -57,7 +57,7 @@ export class FaultDirectory {
   /** Claims one use of a rule. Returns false once the nodes have together used it `times` times. */
   claim({ id, times }: StoredRule): boolean {
     return unlessRemoved(() => {
-      if (times !== undefined && !this.takeOneOf(id, times)) return false;
+      if (times !== undefined && !this.claimUse(id, times)) return false;
       appendFileSync(this.usesFile(id), '.');
       return true;
     }, false);
@@ -73,7 +73,7 @@ export class FaultDirectory {
   }
 
   /** Each use is a file, which only one process can create. */
-  private takeOneOf(id: number, times: number): boolean {
+  private claimUse(id: number, times: number): boolean {
     for (let use = this.taken.get(id) ?? 0; use < times; use++) {
       this.taken.set(id, use + 1);
       try {

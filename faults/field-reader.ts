@@ -14,7 +14,7 @@ export class FieldReader {
 
   constructor(given: unknown, what: string, known: readonly string[], prefix = '') {
     if (typeof given !== 'object' || given === null || Array.isArray(given)) {
-      throw new RangeError(`${what} must be an object, not ${shown(given)}`);
+      throw new RangeError(`${what} must be an object, not ${formatValue(given)}`);
     }
     const unknown = Object.keys(given).find((name) => !known.includes(name));
     if (unknown !== undefined) {
@@ -33,13 +33,15 @@ export class FieldReader {
   text(name: string): string {
     const value = this.value(name);
     if (typeof value === 'string' && value !== '' && value.length <= maxTextLength) return value;
-    throw new RangeError(`${this.prefix}${name}: a non-empty string is expected, not ${shown(value)}`);
+    throw new RangeError(`${this.prefix}${name}: a non-empty string is expected, not ${formatValue(value)}`);
   }
 
   integer(name: string, min: number, max = maxInt32): number {
     const value = this.value(name);
     if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
-    throw new RangeError(`${this.prefix}${name}: an integer from ${min} to ${max} is expected, not ${shown(value)}`);
+    throw new RangeError(
+      `${this.prefix}${name}: an integer from ${min} to ${max} is expected, not ${formatValue(value)}`,
+    );
   }
 
   optionalText(name: string): string | undefined {
@@ -51,6 +53,6 @@ export class FieldReader {
   }
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return inspect(value, { depth: 0, maxStringLength: 40, maxArrayLength: 3, breakLength: Number.POSITIVE_INFINITY });
 }

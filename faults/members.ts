@@ -71,12 +71,12 @@ export async function forceRebalance(client: Client, second: Client, groupId: st
   const { type, epoch } = await groupWithMembers(client, groupId);
   if (type !== 'consumer')
     throw new RangeError(`group: ${groupId} is a ${type} group; expel one of its members instead`);
-  if (epoch === null) await visitClassicGroup(client, second, groupId);
-  else await visitConsumerGroup(client, groupId);
+  if (epoch === null) await rebalanceClassicGroup(client, second, groupId);
+  else await rebalanceConsumerGroup(client, groupId);
 }
 
 /** The extra member leaves before the others have rejoined, so there is one rebalance and it gets no partitions. */
-async function visitClassicGroup(client: Client, second: Client, groupId: string): Promise<void> {
+async function rebalanceClassicGroup(client: Client, second: Client, groupId: string): Promise<void> {
   const { protocolType, protocolData, members } = await stableClassicGroup(client, groupId);
   const protocols = [{ name: protocolData, metadata: members[0]!.memberMetadata }];
   const request = { groupId, sessionTimeoutMs: timeoutMs, rebalanceTimeoutMs: timeoutMs, protocolType, protocols };
@@ -104,7 +104,7 @@ async function stableClassicGroup(client: Client, groupId: string) {
 }
 
 /** The extra member stays until the others have revoked its share of the partitions. */
-async function visitConsumerGroup(client: Client, groupId: string): Promise<void> {
+async function rebalanceConsumerGroup(client: Client, groupId: string): Promise<void> {
   const options = { coordinatorOf: { group: groupId } };
   const describe = async () =>
     (await client.call(apiKey.ConsumerGroupDescribe, { groupIds: [groupId] }, options)).groups[0]!;

@@ -5,7 +5,7 @@ import { Editors } from './editors.ts';
 import type { AccessControl, CompletedRequest } from './http/application.ts';
 import { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
-import { isChange, type Route } from './http/route.ts';
+import { isMutating, type Route } from './http/route.ts';
 import { anonymous, type Identity, identityIn, userKey } from './identity.ts';
 import { OpenIdProvider } from './open-id/provider.ts';
 import { authorizationOfSession, openIdRoutes } from './open-id/routes.ts';
@@ -84,7 +84,7 @@ export class GatewayAccessControl implements AccessControl {
     await this.callers.admit();
     if (this.callers.mustAuthenticate)
       Caller.current!.user = userKey(Caller.current!.authorization!, this.access.claims);
-    if (isChange(route) && !this.mayChange)
+    if (isMutating(route) && !this.mayChange)
       throw new HttpError(40301, 'you have read-only access: you are not listed in millrace.http.editors');
   }
 
@@ -101,7 +101,7 @@ export class GatewayAccessControl implements AccessControl {
   }
 
   onResponse({ route, request, status }: CompletedRequest): void {
-    if (this.audit === undefined || !isChange(route) || route.isPublic === true) return;
+    if (this.audit === undefined || !isMutating(route) || route.isPublic === true) return;
     const { pathname, search } = new URL(request.url);
     // Do not log a name that failed authentication as the principal.
     const name = status === 401 ? null : this.identity.name;

@@ -6,7 +6,7 @@ import {
   type CallerSettings,
   connectCaller,
   credentialsText,
-  isRefused,
+  isAuthenticationFailure,
   unauthorized,
 } from './caller-connections.ts';
 import { Caller } from './http/caller.ts';
@@ -77,7 +77,7 @@ export class CallerClients implements AsyncDisposable {
     if (!this.mustAuthenticate) return;
     const session = this.session();
     await session.connection;
-    if (performance.now() - session.checkedAtMs > this.limits.checkMs) await this.checkAgain(session);
+    if (performance.now() - session.checkedAtMs > this.limits.checkMs) await this.revalidate(session);
   }
 
   get mustAuthenticate(): boolean {
@@ -96,7 +96,7 @@ export class CallerClients implements AsyncDisposable {
     // Only a hash is kept, no password.
     const key = createHash('sha256').update(`${this.forwardedAddress} ${header}`).digest('hex');
     const known = this.sessions.get(key);
-    if (known !== undefined) return inUse(known);
+    if (known !== undefined) return markInUse(known);
     const connection = connectCaller(this.settings, currentCaller()).then(
       (connected) => {
         session.isAuthenticated = true;
@@ -105,7 +105,7 @@ export class CallerClients implements AsyncDisposable {
       },
       (error) => {
         if (this.sessions.get(key) === session) this.sessions.delete(key);
-        throw isRefused(error) ? unauthorized(`the cluster refuses ${credentialsText(header)}`) : error;
+        throw isAuthenticationFailure(error) ? unauthorized(`the cluster refuses ${credentialsText(header)}`) : error;
       },
     );
     const nowMs = performance.now();
@@ -120,11 +120,11 @@ export class CallerClients implements AsyncDisposable {
       check: null,
     };
     this.sessions.set(key, session);
-    return inUse(session);
+    return markInUse(session);
   }
 
   /** Concurrent requests share a check. The session stays valid if no broker responds. */
-  private async checkAgain(session: Session): Promise<void> {
+  private async revalidate(session: Session): Promise<void> {
     session.check ??= connectCaller(this.settings, currentCaller())
       .then(
         ({ client }) => {
@@ -132,7 +132,7 @@ export class CallerClients implements AsyncDisposable {
           return client.close();
         },
         (error: unknown) => {
-          if (!isRefused(error)) return;
+          if (!isAuthenticationFailure(error)) return;
           this.close(session.key, session);
           throw unauthorized(`the cluster refuses ${credentialsText(currentCaller().authorization)} now`);
         },
@@ -177,7 +177,7 @@ export class CallerClients implements AsyncDisposable {
 }
 
 /** A session stays open while a request uses it, however long that takes. */
-function inUse(session: Session): Session {
+function markInUse(session: Session): Session {
   session.usedAtMs = performance.now();
   const isNew = Caller.current?.uses(session, () => {
     session.uses--;

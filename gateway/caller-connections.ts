@@ -71,7 +71,7 @@ export async function connectCaller(
     try {
       return { ...way, client: await connect(way.settings) };
     } catch (error) {
-      if (!isRefused(error) || index === ways.length - 1) throw error;
+      if (!isAuthenticationFailure(error) || index === ways.length - 1) throw error;
     }
   }
   throw unauthorized(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
@@ -80,7 +80,7 @@ export async function connectCaller(
 /** Null stands for a connection without SASL. */
 function usableMechanisms(enabled: readonly string[], header: string | null): (string | null)[] {
   if (enabled.length === 0) return [null];
-  const usable = neededCredentials(header).kind === 'bearer' ? ['OAUTHBEARER'] : withPassword;
+  const usable = requireCredentials(header).kind === 'bearer' ? ['OAUTHBEARER'] : withPassword;
   return usable.filter((each) => enabled.includes(each));
 }
 
@@ -91,7 +91,7 @@ export function authenticateWith(
   serviceOn?: CallerListener['kerberosService'],
   kdcRejections: KdcRejections = new Map(),
 ): SaslClients {
-  const { kind, content } = neededCredentials(header);
+  const { kind, content } = requireCredentials(header);
   if (kind === 'bearer') return saslClients({ mechanism, jaas: null, digests, fetchToken: async () => content });
   const { name, password } = nameAndPassword(content);
   if (mechanism === 'GSSAPI') {
@@ -111,7 +111,7 @@ export function authenticateWith(
   return saslClients({ mechanism, jaas, digests });
 }
 
-function neededCredentials(header: string | null): NonNullable<ReturnType<typeof credentialsIn>> {
+function requireCredentials(header: string | null): NonNullable<ReturnType<typeof credentialsIn>> {
   const credentials = credentialsIn(header ?? '');
   if (credentials === null) throw unauthorized('a name and a password are needed');
   return credentials;
@@ -121,7 +121,7 @@ export function credentialsText(header: string | null): string {
   return credentialsIn(header ?? '')?.kind === 'bearer' ? 'this token' : 'this name and password';
 }
 
-export function isRefused(error: unknown): boolean {
+export function isAuthenticationFailure(error: unknown): boolean {
   return error instanceof KafkaError && error.code === errorCode.SASL_AUTHENTICATION_FAILED;
 }
 

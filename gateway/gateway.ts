@@ -108,8 +108,8 @@ export class Gateway implements AsyncDisposable {
     this.#access = new TopicAccess(schemas.name);
     this.#monitor = new SchemaTopicMonitor(schemas.name, logger, schemaIds);
     this.#schemaLog = new KafkaSchemaLog({
-      client: () => this.#connected(),
-      writer: () => this.#permitted('Write'),
+      client: () => this.#getClient(),
+      writer: () => this.#authorize('Write'),
       state,
       topic: schemas,
       checked: (problem) => this.#monitor.checked(problem),
@@ -121,7 +121,7 @@ export class Gateway implements AsyncDisposable {
       client: () => this.#callers.client(),
       lastingClient: () => this.#callers.lastingClient(),
       producer: () => this.#callers.producer(),
-      payloads: new Payloads(() => this.#whole()),
+      payloads: new Payloads(() => this.#readyRegistry()),
     };
   }
 
@@ -176,7 +176,7 @@ export class Gateway implements AsyncDisposable {
   async #warnOfSchemas(): Promise<void> {
     const { logger, schemas } = this.#options;
     try {
-      for (const { what, advice } of await settingsWarnings(await this.#connected(), schemas.name))
+      for (const { what, advice } of await settingsWarnings(await this.#getClient(), schemas.name))
         logger.warn({ topic: schemas.name }, `${what} ${advice}`);
     } catch (error) {
       // If the cluster is not reachable yet, the first request reports that.
@@ -268,18 +268,18 @@ export class Gateway implements AsyncDisposable {
         summary: 'Attributes of this deployment: none',
         handle: () => ({ attributes: [] }),
       },
-      ...registryRoutes(() => this.#whole()),
+      ...registryRoutes(() => this.#readyRegistry()),
     ];
   }
 
   /** Returns the registry once it has caught up with all earlier writes. */
-  async #whole(): Promise<Registry> {
-    await this.#permitted('Read');
+  async #readyRegistry(): Promise<Registry> {
+    await this.#authorize('Read');
     return this.#registry;
   }
 
   /** The caller's client, after a check of the caller's permission for schemas. Throws HttpError. */
-  async #permitted(operation: 'Read' | 'Write'): Promise<Client> {
+  async #authorize(operation: 'Read' | 'Write'): Promise<Client> {
     const caller = await this.#callers.client();
     await this.#schemaLog.ready();
     const endMs = performance.now() + unseenMs;
@@ -291,7 +291,7 @@ export class Gateway implements AsyncDisposable {
     return caller;
   }
 
-  #connected(): Promise<Client> {
+  #getClient(): Promise<Client> {
     this.#client ??= connect(this.#options.cluster).catch((error) => {
       this.#client = null;
       throw error;

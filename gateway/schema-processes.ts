@@ -41,10 +41,10 @@ export class SchemaProcesses implements Disposable {
 
   /** Throws HttpError if the schemas are invalid, or the task exceeds its time or memory limit. */
   async run(task: SchemaTask): Promise<readonly string[]> {
-    await this.#turn();
+    await this.#acquireSlot();
     try {
-      if (this.#isClosed) throw closed();
-      return this.#textsOf(await this.#ask(this.#take(), task));
+      if (this.#isClosed) throw closedError();
+      return this.#textsOf(await this.#sendTask(this.#take(), task));
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#running--;
@@ -53,7 +53,7 @@ export class SchemaProcesses implements Disposable {
   }
 
   /** Waits until a process is free, so that the time limit does not include other tasks. */
-  async #turn(): Promise<void> {
+  async #acquireSlot(): Promise<void> {
     const { processes, maxWaiting } = this.#limits;
     if (this.#running < processes) this.#running++;
     else if (this.#waiting.length < maxWaiting) await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -61,7 +61,7 @@ export class SchemaProcesses implements Disposable {
   }
 
   /** Returns null if the process ran out of memory. */
-  #ask(child: ChildProcess, task: SchemaTask): Promise<SchemaResponse | null> {
+  #sendTask(child: ChildProcess, task: SchemaTask): Promise<SchemaResponse | null> {
     return new Promise((resolve, reject) => {
       const over = (): void => {
         child.off('message', onResponse).off('exit', ended).off('error', failed);
@@ -92,7 +92,7 @@ export class SchemaProcesses implements Disposable {
 
   #textsOf(response: SchemaResponse | null): readonly string[] {
     const { longestMs, heapMb } = this.#limits;
-    if (this.#isClosed) throw closed();
+    if (this.#isClosed) throw closedError();
     if (response === null) throw refused.invalidSchema(`its check needs more than ${heapMb} MB of memory`);
     if ('texts' in response) return response.texts;
     if ('code' in response) throw new HttpError(response.code, response.message);
@@ -146,6 +146,6 @@ export class SchemaProcesses implements Disposable {
   }
 }
 
-function closed(): HttpError {
+function closedError(): HttpError {
   return new HttpError(503, 'the registry is being closed');
 }

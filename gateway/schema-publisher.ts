@@ -61,7 +61,7 @@ export class SchemaPublisher implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         await log.ready();
-        this.#ids.finishReading();
+        this.#ids.markLoaded();
         isFailing = false;
       } catch (error) {
         if (!isFailing && !signal.aborted) {

@@ -2,7 +2,7 @@
  * The child process for long schema tasks. `SchemaProcesses` starts it, and it exits when the gateway disconnects or
  * dies.
  */
-import { doWithin } from '../engine/io/time-limit.ts';
+import { runWithTimeout } from '../engine/io/time-limit.ts';
 import { outcomeOf, type SchemaOutcome } from './registry/schema-outcome.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
 
@@ -18,7 +18,7 @@ process.on('message', (request: SchemaRequest) => process.send!(responseTo(reque
 function responseTo({ task, longestMs }: SchemaRequest): SchemaResponse {
   let response: SchemaResponse = { isLate: true };
   try {
-    doWithin(longestMs, () => {
+    runWithTimeout(longestMs, () => {
       response = outcomeOf(task);
     });
     return response;

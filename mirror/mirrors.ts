@@ -15,7 +15,7 @@ import { callTimeoutMs, type MirrorHost, RunningMirror } from './running-mirror.
 import { StateLog } from './state-log.ts';
 import { fencesIn, unfenceSource } from './sync/fence.ts';
 
-interface Applied {
+interface AppliedMirror {
   readonly definition: MirrorDefinition;
   readonly properties?: ClientProperties;
   /** Absent if the mirror is STOPPED, or could not be started. */
@@ -27,7 +27,7 @@ interface Applied {
 export class Mirrors {
   private readonly host: MirrorHost;
   private readonly topics = new Map<string, MirroredTopic>();
-  private readonly applied = new Map<string, Applied>();
+  private readonly applied = new Map<string, AppliedMirror>();
   private applying: Promise<void> = Promise.resolve();
   private readonly state: StateLog;
   private isCoordinator = false;
@@ -102,7 +102,7 @@ export class Mirrors {
     this.isCoordinator = isCoordinator;
   }
 
-  private start(name: string, definition: MirrorDefinition, client = ''): Applied {
+  private start(name: string, definition: MirrorDefinition, client = ''): AppliedMirror {
     const { state, version } = definition;
     this.host.logger.info({ mirror: name, state, version }, 'applying the definition of a mirror');
     try {

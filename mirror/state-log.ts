@@ -6,7 +6,7 @@ import { mirrorStateTopic, parseStored } from '../engine/base/mirror.ts';
 import type { MirrorStore } from '../engine/base/mirror-store.ts';
 import { Semaphore } from '../engine/base/semaphore.ts';
 import { errorCode } from '../engine/protocol/errors.ts';
-import { inPieces } from '../operations/in-pieces.ts';
+import { inChunks } from '../operations/in-chunks.ts';
 import { countBrokers } from './sync/local-topics.ts';
 
 const place = { topic: mirrorStateTopic, partition: 0 };
@@ -26,7 +26,7 @@ export class StateLog {
   /** At most one entry for each key. Null is a tombstone. */
   private readonly unwritten = new Map<string, string | null>();
   /** Reads and writes are serialized, so that a read never restores a value that this broker has replaced. */
-  private readonly turns = new Semaphore(() => 1);
+  private readonly mutex = new Semaphore(() => 1);
   private position = { topicId: '', offset: 0 };
   private nextRead: Promise<void> | null = null;
   private timer: NodeJS.Timeout | undefined;
@@ -71,7 +71,7 @@ export class StateLog {
   /** Callers share a read that has not begun yet. Throws KafkaError or NoResponse. */
   refresh(): Promise<void> {
     this.nextRead ??= Promise.resolve().then(() =>
-      this.turns.run(() => {
+      this.mutex.run(() => {
         this.nextRead = null;
         return this.read();
       }),
@@ -97,7 +97,7 @@ export class StateLog {
 
   private async flush(): Promise<void> {
     try {
-      await this.turns.run(() => this.write());
+      await this.mutex.run(() => this.write());
       this.error = null;
     } catch (error) {
       const reason = (error as Error).message;
@@ -112,7 +112,7 @@ export class StateLog {
     if ((await this.client.admin.findTopic(mirrorStateTopic)) === null) await this.createTopic();
     // Duplicate records are harmless, so the producer need not be idempotent.
     await using producer = this.client.producer({ isIdempotent: false, deliveryTimeoutMs: timeoutMs });
-    for (const some of inPieces([...this.unwritten])) {
+    for (const some of inChunks([...this.unwritten])) {
       await Promise.all(some.map(([key, value]) => producer.send({ ...place, key, value })));
       for (const [key, value] of some) if (this.unwritten.get(key) === value) this.unwritten.delete(key);
     }

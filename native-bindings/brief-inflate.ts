@@ -20,12 +20,12 @@ const native = loadPrebuilt<NativeInflate>('inflate');
 /** This thread's buffer. The OS commits only the pages that are written. */
 let memory: Uint8Array | null = null;
 
-export function inflatesBriefly(codec: CompressionCodec): boolean {
+export function canInflateInline(codec: CompressionCodec): boolean {
   return native !== null && ((native.codecs >>> codec) & 1) === 1;
 }
 
-/** Only for codecs that `inflatesBriefly` accepts. The result is valid until the next call. */
-export function inflateBriefly(
+/** Only for codecs that `canInflateInline` accepts. The result is valid until the next call. */
+export function inflateInline(
   codec: CompressionCodec,
   bytes: Uint8Array,
   maxBytes: number = batchLimits.nativeInlineInflateBytes,

@@ -10,7 +10,7 @@ function crc32(bytes: Uint8Array, initial = 0, start = 0, end = bytes.length): n
 /** Below this size, the TypeScript loop is faster than a native call (measured on Node 26). */
 const nativeFromBytes = 96;
 
-function overNative(native: NativeRecords['crc32c']): Checksum {
+function wrapNative(native: NativeRecords['crc32c']): Checksum {
   return {
     crc32,
     crc32c(bytes: Uint8Array, initial = 0, start = 0, end = bytes.length): number {
@@ -23,7 +23,7 @@ function overNative(native: NativeRecords['crc32c']): Checksum {
 export const plainChecksum: Checksum = { crc32, crc32c: crc32cPlain };
 
 /** records.c: 68 GB/s, or 33 on CPUs without AVX-512; a call takes 0.05 us. */
-export const builtChecksum = nativeRecords === null ? null : overNative(nativeRecords.crc32c);
+export const builtChecksum = nativeRecords === null ? null : wrapNative(nativeRecords.crc32c);
 
 /** The fastest available implementation. */
 export const checksum: Checksum = builtChecksum ?? plainChecksum;

@@ -5,8 +5,8 @@
  */
 import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '../engine/base/codec.ts';
 import { batchLimits } from '../engine/base/limits.ts';
-import { inflateBriefly, inflatesBriefly } from './brief-inflate.ts';
-import { laterNative } from './load-native.ts';
+import { canInflateInline, inflateInline } from './brief-inflate.ts';
+import { lazyNative } from './load-native.ts';
 import { lz4CompressFrame, lz4DecompressFrame, walkLz4Frame, withLz4HeaderSum } from './lz4-frame.ts';
 import { snappyCompressBlock, snappyDecompressBlock } from './snappy-plain.ts';
 import { type SnappyBlocks, xerialCompress, xerialDecompress } from './xerial.ts';
@@ -47,10 +47,10 @@ interface ZstdPackage {
   compress(bytes: Uint8Array, level: number): Promise<Uint8Array>;
 }
 
-const snappyPackage = laterNative<SnappyPackage>('snappy');
-const lz4Package = laterNative<Lz4Package>('lz4-napi');
+const snappyPackage = lazyNative<SnappyPackage>('snappy');
+const lz4Package = lazyNative<Lz4Package>('lz4-napi');
 /** The package's main entry ignores the level; its bindings do not. */
-const zstdPackage = laterNative<ZstdPackage>('@mongodb-js/zstd/bindings.js');
+const zstdPackage = lazyNative<ZstdPackage>('@mongodb-js/zstd/bindings.js');
 
 const zstdDefaultLevel = 3;
 /**
@@ -86,7 +86,7 @@ const bestSnappy = once((): SnappyBlocks => {
 
 const bestLz4Decompress = once((): Bindings['lz4Decompress'] => {
   const bound = lz4Package?.load() ?? null;
-  return bound === null ? null : (frame) => native('lz4', () => bound.decompressFrameSync(frame));
+  return bound === null ? null : (frame) => callNative('lz4', () => bound.decompressFrameSync(frame));
 });
 
 const bestBindings: Bindings = {
@@ -99,18 +99,18 @@ const bestBindings: Bindings = {
   lz4Compress: (bytes) => lz4Package?.load()?.compressFrameSync(bytes) ?? lz4CompressFrame(bytes),
   zstdCompress: (bytes, level) =>
     zstdPackage?.load()?.compress(bytes, level ?? zstdDefaultLevel) ?? zstdCompress(bytes, level),
-  inflatesBriefly,
+  inflatesBriefly: canInflateInline,
 };
 
 function nativeSnappy(bound: SnappyPackage): SnappyBlocks {
   return {
     compress: (bytes) => bound.compressSync(bytes, copied),
-    decompress: (block) => native('snappy', () => bound.uncompressSync(block, copied)),
+    decompress: (block) => callNative('snappy', () => bound.uncompressSync(block, copied)),
   };
 }
 
 /** Any error of a native decoder means that the bytes are corrupt. */
-function native(name: string, inflate: () => Uint8Array): Uint8Array {
+function callNative(name: string, inflate: () => Uint8Array): Uint8Array {
   try {
     return inflate();
   } catch (error) {
@@ -125,7 +125,7 @@ function makeCompression(bindings: Bindings): Compression {
     decompressOldLz4: (bytes, maxBytes) => lz4Decompress(withLz4HeaderSum(bytes), maxBytes, bindings),
 
     decompressBounded(codec: CompressionCodec, bytes: Uint8Array): Uint8Array {
-      if (bindings.inflatesBriefly(codec)) return inflateBriefly(codec, bytes);
+      if (bindings.inflatesBriefly(codec)) return inflateInline(codec, bytes);
       if (bytes.length > batchLimits.inlineInflateBytes) {
         throw new CompressionError('too-large', `${bytes.length} bytes, compressed`);
       }
@@ -184,7 +184,7 @@ export const compression: Compression = makeCompression(bestBindings);
 export const reusingCompression: Compression = {
   ...compression,
   decompress: (codec, bytes, maxBytes) =>
-    inflatesBriefly(codec) ? inflateBriefly(codec, bytes, maxBytes) : compression.decompress(codec, bytes, maxBytes),
+    canInflateInline(codec) ? inflateInline(codec, bytes, maxBytes) : compression.decompress(codec, bytes, maxBytes),
 };
 
 /** The selected implementations, which are logged at startup. */

@@ -14,7 +14,7 @@ const missing: string[] = [];
  * Resolves a native package now, but loads it on first use: most nodes never need it, and each package costs memory and
  * startup time. `load` logs a warning and returns null if the package is installed but broken.
  */
-export function laterNative<T>(name: string): { readonly load: () => T | null } | null {
+export function lazyNative<T>(name: string): { readonly load: () => T | null } | null {
   if (!isWanted) return null;
   try {
     require.resolve(name);

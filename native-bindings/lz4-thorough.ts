@@ -15,7 +15,7 @@ export function lz4AttemptsOf(level: number): number {
 }
 
 /** The positions in a block by their first four bytes, newest first. */
-class Chains {
+class HashChains {
   length = 0;
   from = 0;
   private readonly bytes: Uint8Array;
@@ -84,7 +84,7 @@ export function lz4CompressBlockThoroughly(
   outAt: number,
   attempts: number,
 ): number {
-  const chains = new Chains(bytes, start, end, attempts);
+  const chains = new HashChains(bytes, start, end, attempts);
   const lastStart = end - matchLimit;
   let to = outAt;
   let literalFrom = start;

@@ -1,7 +1,7 @@
 import { type RecordWalk, recordFaults } from '../engine/base/record-walk.ts';
 import { nativeRecords } from './native-records.ts';
 
-function overNative(native: NonNullable<typeof nativeRecords>): RecordWalk {
+function wrapNative(native: NonNullable<typeof nativeRecords>): RecordWalk {
   const found = native.walked;
   const walked = { minTimestampDelta: 0, maxTimestampDelta: 0, nullKeys: 0 };
   return {
@@ -18,4 +18,4 @@ function overNative(native: NonNullable<typeof nativeRecords>): RecordWalk {
 }
 
 /** Undefined if records.c was not built: then engine/log/validation/walk-records.ts does the same in TypeScript. */
-export const recordWalk: RecordWalk | undefined = nativeRecords === null ? undefined : overNative(nativeRecords);
+export const recordWalk: RecordWalk | undefined = nativeRecords === null ? undefined : wrapNative(nativeRecords);

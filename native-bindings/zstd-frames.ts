@@ -15,7 +15,7 @@ const blockHeadBytes = 3;
 /** A block that consists of one repeated byte. */
 const repeated = 1;
 
-interface Head {
+interface FrameHeader {
   /** The inflated size that the frame claims; null if it has none. */
   readonly contentBytes: number | null;
   /** Null if the window is as large as the content. */
@@ -32,7 +32,7 @@ function uint(bytes: Uint8Array, at: number, count: number): number {
 }
 
 /** The header of the frame that begins at `at`; null if there is none, or it is not complete. */
-function readHead(bytes: Uint8Array, at: number): Head | null {
+function readFrameHeader(bytes: Uint8Array, at: number): FrameHeader | null {
   if (uint(bytes, at, 4) !== frameMagic) return null;
   const descriptor = uint(bytes, at + 4, 1);
   const isSingleSegment = (descriptor & 0x20) !== 0;
@@ -53,7 +53,7 @@ function readHead(bytes: Uint8Array, at: number): Head | null {
 
 /** The inflated size that the first frame claims; null if it has none. */
 export function zstdContentSize(bytes: Uint8Array): number | null {
-  return readHead(bytes, 0)?.contentBytes ?? null;
+  return readFrameHeader(bytes, 0)?.contentBytes ?? null;
 }
 
 /** The data frames, without skippable ones. Throws if a window is too large, or the last frame is incomplete. */
@@ -64,7 +64,7 @@ export function zstdFrames(bytes: Uint8Array): Uint8Array[] {
       at += 8 + uint(bytes, at + 4, 4);
       continue;
     }
-    const head = readHead(bytes, at);
+    const head = readFrameHeader(bytes, at);
     if (head === null) throw new CompressionError('corrupt', 'zstd: no frame, or a truncated one');
     if (head.windowBytes !== null && head.windowBytes > maxWindowBytes)
       throw new CompressionError('corrupt', `zstd: a window of ${head.windowBytes} bytes`);

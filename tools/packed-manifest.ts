@@ -22,7 +22,7 @@ export function packedManifest(whole: string): string {
 }
 
 /** The package contains no sources, so it cannot run without dist/. */
-function refuseWithoutBundles(): void {
+function requireBundles(): void {
   const names = Object.keys(bundles) as BundleName[];
   if (names.every((name) => isBundled(repositoryRoot, name))) return;
   process.stderr.write(
@@ -37,7 +37,7 @@ if (import.meta.main) {
   if (process.argv[2] === '--restore') {
     if (existsSync(kept)) renameSync(kept, manifest);
   } else {
-    refuseWithoutBundles();
+    requireBundles();
     const whole = readFileSync(manifest, 'utf8');
     mkdirSync(join(repositoryRoot, '.cache'), { recursive: true });
     writeFileSync(kept, whole);

@@ -45,12 +45,12 @@ export function importsOf(path: string, source: string): Import[] {
   const found: Import[] = [];
   for (const match of source.matchAll(importPattern)) {
     const specifier = match[1] ?? match[2] ?? match[3] ?? match[4]!;
-    found.push({ specifier, target: resolveOurs(path, specifier) });
+    found.push({ specifier, target: resolveInternal(path, specifier) });
   }
   return found;
 }
 
-function resolveOurs(path: string, specifier: string): string | undefined {
+function resolveInternal(path: string, specifier: string): string | undefined {
   if (specifier.startsWith('.')) return normalize(join(dirname(path), specifier));
   for (const [alias, folder] of Object.entries(aliases)) {
     if (specifier.startsWith(alias)) return folder + specifier.slice(alias.length);

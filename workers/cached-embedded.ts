@@ -19,7 +19,7 @@ const cache = directory && join(directory, `millrace-embedded-${bytes.length}-${
 const cachedData = cache === undefined ? undefined : readIfPresent(cache);
 const source = `(function (require, module, __filename, __dirname) {${bytes.toString()}\n})`;
 const script = new Script(source, { filename: file, ...(cachedData === undefined ? {} : { cachedData }) });
-if (cache !== undefined && script.cachedDataRejected !== false) process.on('exit', () => keep(cache));
+if (cache !== undefined && script.cachedDataRejected !== false) process.on('exit', () => writeCodeCache(cache));
 script.runInThisContext()(createRequire(file), { exports: {} }, file, dirname(file));
 
 function readIfPresent(path: string): Buffer | undefined {
@@ -31,7 +31,7 @@ function readIfPresent(path: string): Buffer | undefined {
   }
 }
 
-function keep(path: string): void {
+function writeCodeCache(path: string): void {
   try {
     writeFileSync(`${path}.${process.pid}`, script.createCachedData());
     renameSync(`${path}.${process.pid}`, path);

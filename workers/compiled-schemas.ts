@@ -1,6 +1,6 @@
 import { payloadLimits } from '../engine/base/payload-limits.ts';
 import type { SchemaIds, SchemaName } from '../engine/base/schema-ids.ts';
-import { doWithin } from '../engine/io/time-limit.ts';
+import { runWithTimeout } from '../engine/io/time-limit.ts';
 import { describeSchema } from '../engine/protocol/records/schema-reference.ts';
 import { compileValidator } from '../gateway/payload-checks/compile.ts';
 import { SchemaRequests } from '../gateway/payload-checks/schema-requests.ts';
@@ -13,7 +13,7 @@ export interface CompiledSchema {
   readonly textBytes: number;
 }
 
-interface Kept extends CompiledSchema {
+interface CachedSchema extends CompiledSchema {
   /** The registry's change count for which this entry is known to be valid. */
   readonly change: number;
 }
@@ -21,31 +21,31 @@ interface Kept extends CompiledSchema {
 /** An LRU cache of the schemas that this thread has compiled. */
 export class CompiledSchemas {
   private requests: SchemaRequests | undefined;
-  private readonly kept = new Map<string, Kept>();
-  private keptTextBytes = 0;
+  private readonly cache = new Map<string, CachedSchema>();
+  private cachedTextBytes = 0;
 
   /**
    * `unknown`: the subject has no such schema any more. `no-response`: the thread that reads schemas does not respond.
    */
   async find(ids: SchemaIds, subject: string, schema: SchemaName): Promise<CompiledSchema | 'unknown' | 'no-response'> {
     const key = `${subject} ${describeSchema(schema)}`;
-    const { change, known } = { change: ids.changes, known: this.kept.get(key) };
+    const { change, known } = { change: ids.changes, known: this.cache.get(key) };
     if (known?.change === change) {
-      this.keep(key, known);
+      this.addToCache(key, known);
       return known;
     }
-    const response = await this.ask(ids, { subject, schema, fingerprint: known?.fingerprint ?? null });
+    const response = await this.requestSchema(ids, { subject, schema, fingerprint: known?.fingerprint ?? null });
     if (response === null) return 'no-response';
     if (response.kind === 'unknown') {
       this.forget(key);
       return 'unknown';
     }
     const compiled = response.kind === 'same' ? known! : compile(response);
-    this.keep(key, { ...compiled, change });
+    this.addToCache(key, { ...compiled, change });
     return compiled;
   }
 
-  private ask(ids: SchemaIds, request: Parameters<SchemaRequests['ask']>[0]): Promise<SchemaResponse | null> {
+  private requestSchema(ids: SchemaIds, request: Parameters<SchemaRequests['ask']>[0]): Promise<SchemaResponse | null> {
     if (this.requests?.address !== ids.address) {
       this.requests?.[Symbol.dispose]();
       this.requests = new SchemaRequests(ids.address);
@@ -53,21 +53,21 @@ export class CompiledSchemas {
     return this.requests.ask(request);
   }
 
-  private keep(key: string, schema: Kept): void {
+  private addToCache(key: string, schema: CachedSchema): void {
     this.forget(key);
-    this.kept.set(key, schema);
-    this.keptTextBytes += schema.textBytes;
+    this.cache.set(key, schema);
+    this.cachedTextBytes += schema.textBytes;
     const isFull = (): boolean =>
-      this.kept.size > payloadLimits.keptSchemas || this.keptTextBytes > payloadLimits.keptTextBytes;
-    for (const oldest of this.kept.keys()) {
+      this.cache.size > payloadLimits.keptSchemas || this.cachedTextBytes > payloadLimits.keptTextBytes;
+    for (const oldest of this.cache.keys()) {
       if (!isFull()) break;
       this.forget(oldest);
     }
   }
 
   private forget(key: string): void {
-    this.keptTextBytes -= this.kept.get(key)?.textBytes ?? 0;
-    this.kept.delete(key);
+    this.cachedTextBytes -= this.cache.get(key)?.textBytes ?? 0;
+    this.cache.delete(key);
   }
 }
 
@@ -77,7 +77,7 @@ function compile(response: Extract<SchemaResponse, { kind: 'schema' | 'unusable'
   const { content, dependencies, fingerprint, textBytes } = response.stored;
   let findMisfit: PayloadValidator | undefined;
   try {
-    if (!doWithin(payloadLimits.compileMs, () => (findMisfit = compileValidator(content, dependencies))))
+    if (!runWithTimeout(payloadLimits.compileMs, () => (findMisfit = compileValidator(content, dependencies))))
       return unusable('it takes too long to read', response.stored);
   } catch (error) {
     return unusable((error as Error).message, response.stored);

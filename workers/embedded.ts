@@ -50,7 +50,7 @@ let controllerPort: HeldPort | undefined;
 process.on('message', (order: EmbeddedCommand) => {
   if (order.kind === 'stop') stop();
   else if (order.kind === 'refreshFaults') void refreshFaults();
-  else (order.kind === 'hold' ? hold() : start(order)).catch(refuse);
+  else (order.kind === 'hold' ? holdControllerPort() : start(order)).catch(failStartup);
 });
 process.on('disconnect', () => {
   faults?.directory.remove();
@@ -69,7 +69,7 @@ async function refreshFaults(): Promise<void> {
   report({ kind: 'faultsRefreshed' });
 }
 
-async function hold(): Promise<void> {
+async function holdControllerPort(): Promise<void> {
   controllerPort = await holdPort('127.0.0.1', await supportsReusePort());
   report({ kind: 'held', port: controllerPort.port });
 }
@@ -123,7 +123,7 @@ function stop(): void {
   );
 }
 
-function refuse(error: unknown): void {
+function failStartup(error: unknown): void {
   const reason = error instanceof Error ? error.message : String(error);
   // An error from a shard arrives as a copy, so `instanceof` would not match.
   const isPortTaken = (error as Partial<BindError>).reason === 'address-in-use';

@@ -6,7 +6,7 @@ import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
 import { DirectoryState } from '../engine/io/disk/directory-state.ts';
 import { SpaceMonitor } from '../engine/io/disk/space-monitor.ts';
 import { type HttpResponse, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
-import { processNumbers } from '../engine/io/process-facts.ts';
+import { processStats } from '../engine/io/process-facts.ts';
 import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';
 import type { OtlpSettings } from '../engine/metadata/config/otlp-settings.ts';
 import { ClientMetrics } from '../engine/metrics/client-metrics.ts';
@@ -15,7 +15,7 @@ import {
   type ExpositionFormat,
   formatFor,
   type MetricFamily,
-  pageOf,
+  renderFamilies,
 } from '../engine/metrics/exposition.ts';
 import { healthOf } from '../engine/metrics/health.ts';
 import { LagReports } from '../engine/metrics/lag-reports.ts';
@@ -23,7 +23,7 @@ import { MetadataReader } from '../engine/metrics/metadata-reader.ts';
 import type { MetricsMoment, MetricsSource } from '../engine/metrics/metrics-source.ts';
 import type { MetricsCommand, MetricsTask } from '../engine/metrics/metrics-task.ts';
 import { NodeCells } from '../engine/metrics/node-cells.ts';
-import { noteIntervalMs, Recent } from '../engine/metrics/recent.ts';
+import { noteIntervalMs, RecentSums } from '../engine/metrics/recent-sums.ts';
 import { renderMetrics } from '../engine/metrics/render-metrics.ts';
 import { ShareTotals } from '../engine/metrics/share-activity.ts';
 import { sumThreads } from '../engine/metrics/thread-sums.ts';
@@ -137,19 +137,19 @@ class MetricsThread {
   }
 
   private async page(format: ExpositionFormat): Promise<HttpResponse> {
-    return { status: 200, contentType: contentType[format], body: pageOf(await this.collect(), format) };
+    return { status: 200, contentType: contentType[format], body: renderFamilies(await this.collect(), format) };
   }
 
   private async collect(): Promise<MetricFamily[]> {
     const { node } = this.source;
     const respondsTo = (shard: number): boolean =>
-      node.ofShard(shard, 'isAlive') === 1 && node.ofShard(shard, 'lateMs') <= limits.lateShardMs;
+      node.getShardField(shard, 'isAlive') === 1 && node.getShardField(shard, 'lateMs') <= limits.lateShardMs;
     if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(respondsTo));
     // Drain pending messages first, because they may carry shared memory that rows already refer to.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.handleCommand(next.message as MetricsCommand);
     }
-    return renderMetrics(this.source, processNumbers(this.task.startedAtMs), now());
+    return renderMetrics(this.source, processStats(this.task.startedAtMs), now());
   }
 
   private health(path: string): HttpResponse | undefined {
@@ -207,7 +207,7 @@ function sourceOf(
     node: new NodeCells(task.node),
     metadata,
     reader: new MetadataReader(metadata, nodeId),
-    recent: new Recent(),
+    recent: new RecentSums(),
     throttled: readReplicationRates(task.replicationRates, sharedMs),
     directories: task.directories.map(({ path, state, logs }, index) => {
       const word = new DirectoryState(new Int32Array(state));

@@ -47,12 +47,12 @@ export class ClientPatterns implements Patterns {
 
   private try(task: PatternTask): Promise<PatternResult> {
     const { patterns, names } = task;
-    const isQuick = patterns.every(isLight) && patterns.length * names.length <= patternLimits.namesHere;
+    const isQuick = patterns.every(isCheap) && patterns.length * names.length <= patternLimits.namesHere;
     return isQuick ? tryPatterns(task) : this.inBackground(task);
   }
 }
 
 /** Only counted repetition can make a short expression take thousands of steps. */
-function isLight(pattern: string): boolean {
+function isCheap(pattern: string): boolean {
   return pattern.length <= patternLimits.lengthHere && !pattern.includes('{');
 }

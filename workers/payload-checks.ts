@@ -1,6 +1,6 @@
 import { payloadLimits } from '../engine/base/payload-limits.ts';
 import { SchemaIds, type SchemaName } from '../engine/base/schema-ids.ts';
-import { doWithin } from '../engine/io/time-limit.ts';
+import { runWithTimeout } from '../engine/io/time-limit.ts';
 import { rejectRecords } from '../engine/log/validation/record-errors.ts';
 import { subjectOf, unknownSchema } from '../engine/log/validation/schema-errors.ts';
 import type {
@@ -40,13 +40,13 @@ export class PayloadChecks implements PayloadCheck {
   ): Promise<boolean> {
     const parts = (['key', 'value'] as const)
       .filter((part) => (part === 'key' ? check.ofKeys : check.ofValues))
-      .map((part) => new Part(part, subjectOf(topicPartition, part)));
+      .map((part) => new PartValidator(part, subjectOf(topicPartition, part)));
     // Text decoders do not accept shared memory.
     const own = Buffer.from(records);
     const ids = new SchemaIds(check.ids);
     const cursor = new RecordCursor();
     const eachRecord = (visit: () => boolean): boolean =>
-      doWithin(this.batchMs, () => {
+      runWithTimeout(this.batchMs, () => {
         cursor.openInflated(batch, 0, own);
         let isWanted = true;
         while (isWanted && cursor.next()) isWanted = visit();
@@ -83,15 +83,15 @@ export class PayloadChecks implements PayloadCheck {
 }
 
 /** The keys or the values of a batch. */
-class Part {
+class PartValidator {
   private readonly subject: string;
   private readonly reference: SchemaReference;
   /** The schemas that the records refer to, by ID or GUID string. */
   private readonly named = new Map<number | string, SchemaName>();
-  private readonly comparisons = new Map<number | string, PayloadValidator>();
+  private readonly validators = new Map<number | string, PayloadValidator>();
   /** Most batches have one schema. */
   private last: SchemaName | null = null;
-  private lastComparison: PayloadValidator | undefined;
+  private lastValidator: PayloadValidator | undefined;
 
   constructor(part: RecordPart, subject: string) {
     this.reference = new SchemaReference(part);
@@ -101,7 +101,7 @@ class Part {
   /** Notes the record's schema. False if there are too many. */
   collect(cursor: RecordCursor): boolean {
     const { reference, named } = this;
-    if (reference.readRecord(cursor) !== 'found' || reference.isOf(this.last, cursor.bytes)) return true;
+    if (reference.readRecord(cursor) !== 'found' || reference.refersTo(this.last, cursor.bytes)) return true;
     this.last = reference.nameIn(cursor.bytes);
     named.set(keyOf(this.last), this.last);
     return named.size <= payloadLimits.schemasPerBatch;
@@ -126,7 +126,7 @@ class Part {
       if (error !== null) return error;
       const unknown = unknownSchema(subject, schema, part);
       const misfit = `its ${part} does not match the schema with ${describeSchema(schema)} of subject ${subject}`;
-      this.comparisons.set(
+      this.validators.set(
         key,
         found === 'unknown'
           ? () => unknown
@@ -141,16 +141,16 @@ class Part {
     const { reference } = this;
     if (reference.readRecord(cursor) !== 'found') return null;
     const bytes = cursor.bytes as Buffer;
-    if (!reference.isOf(this.last, bytes)) {
+    if (!reference.refersTo(this.last, bytes)) {
       this.last = reference.nameIn(bytes);
-      this.lastComparison = this.comparisons.get(keyOf(this.last));
+      this.lastValidator = this.validators.get(keyOf(this.last));
     }
     const [at, length] =
       reference.part === 'key' ? [cursor.keyAt, cursor.keyLength] : [cursor.valueAt, cursor.valueLength];
     const { end, headerEnd } = reference;
     return headerEnd < 0
-      ? this.lastComparison!(bytes.subarray(end, at + length), null)
-      : this.lastComparison!(bytes.subarray(at, at + length), bytes.subarray(end, headerEnd));
+      ? this.lastValidator!(bytes.subarray(end, at + length), null)
+      : this.lastValidator!(bytes.subarray(at, at + length), bytes.subarray(end, headerEnd));
   }
 }
 

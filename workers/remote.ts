@@ -8,10 +8,10 @@ import { assert } from '../engine/base/assert.ts';
 import { loggerOf } from '../engine/base/logger.ts';
 import { fileBody } from '../engine/buckets/file-body.ts';
 import { openSegmentStore } from '../engine/buckets/open-segment-store.ts';
+import { bufferCollector } from '../engine/io/buffer-collector.ts';
 import { systemClock } from '../engine/io/clock.ts';
 import { createLogger } from '../engine/io/logger.ts';
 import { SystemRandom } from '../engine/io/random.ts';
-import { spentBuffers } from '../engine/io/spent-buffers.ts';
 import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
 import { Tier } from '../engine/remote/tier.ts';
 import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
@@ -32,7 +32,7 @@ try {
   const links = Array.from({ length: task.shards }, (_, shard) => openRemoteLink(task.directories, shard));
   const tier = new Tier(parseBrokerConfig(task.properties), links, {
     clock: systemClock,
-    spent: spentBuffers(),
+    spent: bufferCollector(),
     checksum,
     compression,
     random: new SystemRandom(),

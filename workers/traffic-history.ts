@@ -25,14 +25,14 @@ export class TrafficHistory {
     this.buffers = buffers;
     this.cells = buffers.map((buffer) => new Float64Array(buffer));
     this.last = this.read();
-    setInterval(() => this.take(), intervalMs).unref();
+    setInterval(() => this.takeSample(), intervalMs).unref();
   }
 
   private read(): Reading {
     return { atMs: Date.now(), counters: Metrics.total(this.buffers), times: sumThreads(this.cells) };
   }
 
-  private take(): void {
+  private takeSample(): void {
     const [before, now] = [this.last, this.read()];
     this.last = now;
     const seconds = Math.max(1, now.atMs - before.atMs) / 1000;

@@ -24,7 +24,7 @@ const topic = 'saved';
 const recordBytes = 10_000;
 const program = join(import.meta.dirname, '../../bin/millrace.js');
 
-const isGiven = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
+const hasFlag = (flag: string): boolean => process.argv.some((word) => word.split('=')[0] === flag);
 
 /** There are no rounds for S3 if MinIO is missing. */
 export async function measureBackup(kind: 'directory' | 's3', options: Options, progress: Progress): Promise<Measured> {
@@ -38,10 +38,10 @@ export async function measureBackup(kind: 'directory' | 's3', options: Options, 
   const store = await openAddress(address, new Map(), env);
   ends.defer(() => store.close());
   const node = await startMillrace({ properties: options.properties }, life);
-  const sizeBytes = (isGiven('--max-gb') ? options.maxGb : 1) * 1e9;
+  const sizeBytes = (hasFlag('--max-gb') ? options.maxGb : 1) * 1e9;
   await fill(node.bootstrap, sizeBytes, options.partitions);
   const files = globSync(`${topic}-*/*.log`, { cwd: node.directory });
-  const backUp = () => backUpWith(['--to', address, '--server', node.bootstrap], env);
+  const backUp = () => runBackup(['--to', address, '--server', node.bootstrap], env);
   const clear = async (): Promise<void> => {
     for (const { key } of await Array.fromAsync(listAll(store, ''))) await store.delete(key);
   };
@@ -77,7 +77,7 @@ async function fill(bootstrap: string, sizeBytes: number, partitions: number): P
 }
 
 /** Memory usage is only measured on Linux. */
-async function backUpWith(words: readonly string[], env: NodeJS.ProcessEnv) {
+async function runBackup(words: readonly string[], env: NodeJS.ProcessEnv) {
   const startMs = performance.now();
   const child = spawn(process.execPath, [program, 'backup', 'create', ...words], {
     env,

@@ -38,7 +38,7 @@ export async function growthRound(name: 'ours' | 'peer', options: Options): Prom
     await cluster.targetOf(second).stop(true);
     await untilTrue('unregistering', async () => {
       const { key, version } = unregisterBroker;
-      const response = await ask<UnregisterBrokerResponse>(cluster, key, version, { brokerId: second });
+      const response = await sendRequest<UnregisterBrokerResponse>(cluster, key, version, { brokerId: second });
       return response?.errorCode === 0;
     });
     const goneAtMs = performance.now();
@@ -55,26 +55,26 @@ async function move(cluster: BenchCluster, topic: string, indexes: readonly numb
   await untilTrue('asking for a move', async () => {
     const body = { timeoutMs: callTimeoutMs, topics: [{ name: topic, partitions: wanted }] };
     const { key, version } = alterReassignments;
-    const response = await ask<AlterPartitionReassignmentsResponse>(cluster, key, version, body);
+    const response = await sendRequest<AlterPartitionReassignmentsResponse>(cluster, key, version, body);
     const results = response?.responses.flatMap((each) => each.partitions) ?? [];
     return response?.errorCode === 0 && results.length > 0 && results.every(({ errorCode }) => errorCode === 0);
   });
   await untilTrue('a move', async () => {
     const body = { timeoutMs: callTimeoutMs, topics: null };
     const { key, version } = listReassignments;
-    const response = await ask<ListPartitionReassignmentsResponse>(cluster, key, version, body);
+    const response = await sendRequest<ListPartitionReassignmentsResponse>(cluster, key, version, body);
     return response?.errorCode === 0 && response.topics.length === 0;
   });
   await untilTrue('new leaders', async () => {
     const body = { topics: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAA', name: topic }], allowAutoTopicCreation: false };
-    const response = await ask<MetadataResponse>(cluster, metadata.key, metadata.version, body);
+    const response = await sendRequest<MetadataResponse>(cluster, metadata.key, metadata.version, body);
     const leaders = new Map(response?.topics[0]?.partitions.map((each) => [each.partitionIndex, each.leaderId]));
     return indexes.every((index) => leaders.get(index) === to);
   });
 }
 
 /** Sends a request to the broker that stays in the cluster. Returns null if it does not respond. */
-async function ask<Response>(
+async function sendRequest<Response>(
   cluster: BenchCluster,
   key: number,
   version: number,

@@ -1,7 +1,7 @@
 /** `npm run bench:claims`: tests published claims about Apache Kafka's speed, alternating between it and Millrace. */
 
 import { hostname, tmpdir } from 'node:os';
-import { placesOf } from '../memory-disk.ts';
+import { storageKindsOf } from '../memory-disk.ts';
 import { readOptions, takeOptions, usualWarmSeconds, wordsOf } from '../options.ts';
 import { runMain } from '../run-main.ts';
 import { runSteps } from '../steps.ts';
@@ -24,7 +24,7 @@ await runMain(async () => {
   const { values, rest } = takeOptions(process.argv.slice(2), ['on', 'disk', 'memory', 'out']);
   if (rest.includes('--help')) return void process.stdout.write(usage);
   const { on, disk = tmpdir(), memory, out = '.cache/bench/claims.html' } = values;
-  const steps = placesOf(on).flatMap((place) => {
+  const steps = storageKindsOf(on).flatMap((place) => {
     const root = wordsOf({ disk, 'log-root': memory }, [place === 'disk' ? 'disk' : 'log-root']);
     const options = readOptions([...defaults, ...rest, ...root], hostname())!;
     const suffix = `${place === 'disk' ? ' disk' : ''}${options.shards === undefined ? '' : ` shards=${options.shards}`}`;

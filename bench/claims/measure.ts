@@ -2,7 +2,7 @@
 
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { claimsMatching } from '../../cli/millrace/bench/scenarios/claims.ts';
-import { overRounds } from '../brokers.ts';
+import { runOnEachBroker } from '../brokers.ts';
 import { onClusters } from '../cluster/command.ts';
 import { controllerFailover, leaderFailover } from '../cluster/failover.ts';
 import { portsOf, produceRound } from '../cluster/load.ts';
@@ -43,7 +43,7 @@ const consumers = (id: string): Measure =>
   });
 
 const streams: Measure = (options, progress) =>
-  overRounds({}, {}, options, progress, async ({ port, pid }) => {
+  runOnEachBroker({}, {}, options, progress, async ({ port, pid }) => {
     const before = cpuSeconds(pid);
     const { produce, consume, sentBytes } = await generatorRound([port], workloadOf('streams'), true, options);
     return {
@@ -54,7 +54,7 @@ const streams: Measure = (options, progress) =>
   });
 
 /** Nodes that are killed in each round cannot be warmed up. */
-function killed(round: typeof controllerFailover): Measure {
+function failoverMeasure(round: typeof controllerFailover): Measure {
   return (options, progress) => onClusters(round)({ ...options, firstRounds: 0, warmSeconds: 0 }, progress);
 }
 
@@ -85,7 +85,7 @@ export const measures: Readonly<Record<string, Measure>> = {
   'producers-3': producers('producers-3'),
   consumer: consumers('consumer'),
   'consumers-3': consumers('consumers-3'),
-  'controller-killed': killed(controllerFailover),
-  'leader-killed': killed(leaderFailover),
+  'controller-killed': failoverMeasure(controllerFailover),
+  'leader-killed': failoverMeasure(leaderFailover),
   growth,
 };

@@ -1,6 +1,6 @@
 /** `npm run bench -- cluster`: alternates between three-node clusters of Millrace and of the peer. */
 import { hostname } from 'node:os';
-import { type Options, readOptions, unusual, usualWarmSeconds } from '../options.ts';
+import { nonDefaultOptions, type Options, readOptions, usualWarmSeconds } from '../options.ts';
 import type { Figures } from '../report.ts';
 import { measuredRounds, sidesOf } from '../rounds.ts';
 import { type Measure, runSteps, type Step } from '../steps.ts';
@@ -54,7 +54,7 @@ export function clusterSteps(asked: Options): Step[] {
   return Object.entries(workloads)
     .filter(([workload]) => workload.includes(asked.only))
     .map(([workload, round]) => ({
-      name: [workload, ...unusual(asked)].join(' '),
+      name: [workload, ...nonDefaultOptions(asked)].join(' '),
       options: isLoad(workload) ? asked : { ...asked, warmSeconds: 0 },
       measure: onClusters(round),
     }));

@@ -27,7 +27,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
   const others = nodes.map(({ nodeId }) => nodeId).filter((nodeId) => nodeId !== controller);
   cluster.kill(controller);
   const killedAtMs = performance.now();
-  const made = await again(async (turn) => {
+  const made = await retryUntilTrue(async (turn) => {
     const nodeId = others[turn % others.length];
     const assignments = [{ partitionIndex: 0, brokerIds: [nodeId] }];
     const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
@@ -38,7 +38,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
     return code === 0 || code === 36;
   });
   const ms = made - killedAtMs;
-  await backAgain(cluster, controller, kept.name);
+  await restartAndCatchUp(cluster, controller, kept.name);
   await deleteClusterTopic(cluster, kept);
   return { 'controller killed, topic made ms': ms };
 }
@@ -55,7 +55,7 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
   const { bytes } = await batchOf({ recordBytes: 100, records: 1 }, 0);
   cluster.kill(leader);
   const killedAtMs = performance.now();
-  const produced = await again(async () => {
+  const produced = await retryUntilTrue(async () => {
     client.forgetLeader(name, partition);
     const now = await client.leaderOf(name, partition).catch(ignoreNoResponse);
     if (now === null || now === leader) return false;
@@ -65,7 +65,7 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
     return response?.responses[0].partitionResponses[0].errorCode === 0;
   });
   const ms = produced - killedAtMs;
-  await backAgain(cluster, leader, name);
+  await restartAndCatchUp(cluster, leader, name);
   await deleteClusterTopic(cluster, topic);
   return { 'leader killed, produced ms': ms };
 }
@@ -108,7 +108,7 @@ export async function catchUp(cluster: BenchCluster, name: string, options: Opti
 /** Resolves with the time at which the log first grew. */
 async function untilGrown(directory: string): Promise<number> {
   const before = logBytes(directory);
-  return again(async () => logBytes(directory) > before);
+  return retryUntilTrue(async () => logBytes(directory) > before);
 }
 
 function logBytes(directory: string): number {
@@ -117,7 +117,7 @@ function logBytes(directory: string): number {
 }
 
 /** Retries until an attempt succeeds, and returns the time of that success. */
-async function again(attempt: (turn: number) => Promise<boolean>): Promise<number> {
+async function retryUntilTrue(attempt: (turn: number) => Promise<boolean>): Promise<number> {
   const giveUpAtMs = performance.now() + giveUpMs;
   for (let turn = 0; performance.now() < giveUpAtMs; turn++) {
     if (await attempt(turn)) return performance.now();
@@ -126,7 +126,7 @@ async function again(attempt: (turn: number) => Promise<boolean>): Promise<numbe
   throw new Error(`nothing in ${giveUpMs / 1000} s`);
 }
 
-async function backAgain(cluster: BenchCluster, nodeId: number, topic: string): Promise<void> {
+async function restartAndCatchUp(cluster: BenchCluster, nodeId: number, topic: string): Promise<void> {
   await cluster.startNode(nodeId);
   const isr = await cluster.client.isrOf(topic).catch(ignoreNoResponse);
   await untilInSync(cluster.client, topic, isr?.size ?? 1, cluster.nodes.length);

@@ -11,7 +11,7 @@ import { until } from '../../test/support/nodes/until.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
-import { ownRounds } from '../rounds.ts';
+import { millraceOnlyRounds } from '../rounds.ts';
 
 const topic = 'delayed';
 const recordsPerMinute = 100_000;
@@ -28,7 +28,7 @@ const nowMs = (): number => performance.timeOrigin + performance.now();
 export async function measureDelays(nodes: number, options: Options, progress: Progress): Promise<Measured> {
   const spanMs = options.seconds * 1000;
   const count = Math.round((recordsPerMinute * spanMs) / 60_000);
-  const rounds = await ownRounds(options, progress, () => oneRound(nodes, count, spanMs, options));
+  const rounds = await millraceOnlyRounds(options, progress, () => oneRound(nodes, count, spanMs, options));
   return { ...rounds, details: { shape: { nodes, count, spanMs, recordBytes } } };
 }
 

@@ -37,7 +37,7 @@ export function batchOf(shape: BatchShape, partition: number): Promise<Batch> {
 
 async function buildBatch(shape: BatchShape, seed: number): Promise<Batch> {
   const { codec = compressionCodec.none } = shape;
-  const builder = filled(new BatchBuilder(), shape, seed);
+  const builder = fillBatch(new BatchBuilder(), shape, seed);
   const bytes = await builder.buildCompressed(checksum, compression, codec);
   return { bytes, records: builder.recordCount };
 }
@@ -45,10 +45,10 @@ async function buildBatch(shape: BatchShape, seed: number): Promise<Batch> {
 /** Builds a transactional batch as the first one of producer epoch 0. */
 export function transactionalBatch(shape: BatchShape, seed: number, producerId: bigint): Uint8Array {
   const identity = { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true };
-  return filled(new BatchBuilder(identity), shape, seed).build(checksum);
+  return fillBatch(new BatchBuilder(identity), shape, seed).build(checksum);
 }
 
-function filled(builder: BatchBuilder, shape: BatchShape, seed: number): BatchBuilder {
+function fillBatch(builder: BatchBuilder, shape: BatchShape, seed: number): BatchBuilder {
   const { recordBytes } = shape;
   const timestampMs = Date.now();
   do {

@@ -63,7 +63,7 @@ async function untilStable(groupId: string, clients: readonly TestConnection[], 
 }
 
 /** Heartbeats as a group's only member every `everyMs` until `over` settles. Returns the highest heartbeat latency. */
-export async function longestBeatMs(
+export async function maxHeartbeatLatencyMs(
   port: number,
   groupId: string,
   everyMs: number,

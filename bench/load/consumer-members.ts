@@ -46,7 +46,7 @@ async function untilBalanced(client: TestConnection, topic: Topic, groupId: stri
   const run = async (member: Member): Promise<void> => {
     while (Number.isNaN(balancedMs)) {
       if (performance.now() > endMs) throw new Error(`${groupId} is not balanced after ${waitTimeoutMs} ms`);
-      const { heartbeatIntervalMs, isChanged } = await beat(client, topic, groupId, member);
+      const { heartbeatIntervalMs, isChanged } = await heartbeat(client, topic, groupId, member);
       const epochs = new Set(members.map(({ epoch }) => epoch));
       if (epochs.size === 1 && members.every(({ partitions }) => partitions.length === share)) {
         balancedMs = performance.now();
@@ -64,7 +64,7 @@ async function untilBalanced(client: TestConnection, topic: Topic, groupId: stri
   return balancedMs;
 }
 
-async function beat(client: TestConnection, topic: Topic, groupId: string, member: Member) {
+async function heartbeat(client: TestConnection, topic: Topic, groupId: string, member: Member) {
   const { memberId, epoch, partitions } = member;
   const owned = partitions.length === 0 ? [] : [{ topicId: topic.id, partitions }];
   const response = await client.call<ConsumerGroupHeartbeatResponse>(

@@ -10,7 +10,7 @@ export async function encodeFrame(apiKey: number, version: number, clientId: str
   const header = { requestApiKey: apiKey, requestApiVersion: version, correlationId: 1, clientId };
   encodeRequestHeader(writer, header, row.requestHeaderVersion(version));
   codec.encode(writer, body, version);
-  return withSize(writer.toBytes());
+  return withSizePrefix(writer.toBytes());
 }
 
 /** Encodes a response with its size prefix. */
@@ -21,7 +21,7 @@ export async function encodeResponse(apiKey: number, version: number, body: obje
   writer.int32(1);
   if (row.responseHeaderVersion(version) > 0) writer.uvarint(0);
   codec.encode(writer, body, version);
-  return withSize(writer.toBytes());
+  return withSizePrefix(writer.toBytes());
 }
 
 function apiRow(apiKey: number) {
@@ -30,7 +30,7 @@ function apiRow(apiKey: number) {
   return row;
 }
 
-function withSize(bytes: Uint8Array): Buffer {
+function withSizePrefix(bytes: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(bytes.length + 4);
   frame.writeUInt32BE(bytes.length, 0);
   frame.set(bytes, 4);

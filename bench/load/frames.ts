@@ -46,7 +46,7 @@ export async function produceFrames(load: ProduceLoad): Promise<FrameSet> {
   }
   const responses = [];
   for (let index = 0; index < topic.partitions; index++) responses.push(await produceResponse(topic, index, 0));
-  const errorAt = acks === 0 ? 0 : whereTheyDiffer(responses[0], await produceResponse(topic, 0, 1));
+  const errorAt = acks === 0 ? 0 : firstDifference(responses[0], await produceResponse(topic, 0, 1));
   return { frames, responses, errorAt };
 }
 
@@ -73,7 +73,7 @@ export async function multiPartitionFrames(
     requests.map((_, turn) => ({ connection, bytes: requests[(connection + turn) % requests.length] })),
   ).flat();
   const [good, bad] = await Promise.all([0, 1].map((code) => produceResponse(topic, 0, code, batchesPerRequest)));
-  return { frames, responses: [], errorAt: acks === 0 ? 0 : whereTheyDiffer(good, bad) };
+  return { frames, responses: [], errorAt: acks === 0 ? 0 : firstDifference(good, bad) };
 }
 
 function produceFrame(topic: Topic, index: number, records: Uint8Array, acks: number): Promise<Buffer> {
@@ -122,16 +122,16 @@ export async function fetchFrames(load: FetchLoad): Promise<FrameSet> {
   const responses = [];
   for (let connection = 0; connection < connections; connection++)
     responses.push(await fetchResponse(load, connection, step, 0));
-  return { frames, responses, errorAt: whereTheyDiffer(responses[0], await fetchResponse(load, 0, step, 1)) };
+  return { frames, responses, errorAt: firstDifference(responses[0], await fetchResponse(load, 0, step, 1)) };
 }
 
-function share(load: FetchLoad, connection: number): number[] {
+function assignedPartitions(load: FetchLoad, connection: number): number[] {
   const all = Array.from({ length: load.topic.partitions }, (_, index) => index);
   return all.filter((index) => index % load.connections === connection % load.topic.partitions);
 }
 
 function fetchFrame(load: FetchLoad, connection: number, offset: number): Promise<Buffer> {
-  const partitions = share(load, connection).map((partition) => ({
+  const partitions = assignedPartitions(load, connection).map((partition) => ({
     partition,
     currentLeaderEpoch: -1,
     fetchOffset: BigInt(offset),
@@ -155,7 +155,7 @@ function fetchFrame(load: FetchLoad, connection: number, offset: number): Promis
 
 function fetchResponse(load: FetchLoad, connection: number, batches: number, errorCode: number): Promise<Buffer> {
   const records = Buffer.concat(Array.from({ length: batches }, () => load.batch.bytes));
-  const partitions = share(load, connection).map((partitionIndex) => ({
+  const partitions = assignedPartitions(load, connection).map((partitionIndex) => ({
     partitionIndex,
     errorCode,
     highWatermark: 1n,
@@ -170,7 +170,7 @@ function fetchResponse(load: FetchLoad, connection: number, batches: number, err
 }
 
 /** Locates the error code by comparing responses with codes 0 and 1, which differ only in the code's second byte. */
-export function whereTheyDiffer(good: Buffer, bad: Buffer): number {
+export function firstDifference(good: Buffer, bad: Buffer): number {
   for (let at = 0; at < good.length; at++) if (good[at] !== bad[at]) return at - 1;
   throw new Error('the responses do not differ');
 }

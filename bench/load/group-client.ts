@@ -5,7 +5,7 @@ import type { OffsetCommitResponse } from '../../engine/protocol/generated/offse
 import { pause } from '../../operations/pause.ts';
 import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
-import { type FrameSet, whereTheyDiffer } from './frames.ts';
+import { type FrameSet, firstDifference } from './frames.ts';
 import type { Topic } from './topic.ts';
 import { waitTimeoutMs } from './waiting.ts';
 
@@ -27,7 +27,7 @@ export async function connectAll(port: number, count: number): Promise<TestConne
   return clients;
 }
 
-function commitOf(topic: Topic, groupId: string, offset: number) {
+function commitRequest(topic: Topic, groupId: string, offset: number) {
   const partitions = [{ partitionIndex: 0, committedOffset: BigInt(offset), committedLeaderEpoch: -1 }];
   const topics = [{ name: topic.name, partitions: partitions.map((one) => ({ ...one, committedMetadata: '' })) }];
   return { groupId, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, topics };
@@ -37,7 +37,7 @@ function commitOf(topic: Topic, groupId: string, offset: number) {
 export async function commitFrames(topic: Topic, connections: number, groups: readonly string[]): Promise<FrameSet> {
   const frames = [];
   for (const [index, group] of groups.entries()) {
-    const bytes = await encodeFrame(offsetCommit.key, offsetCommit.version, '0', commitOf(topic, group, index));
+    const bytes = await encodeFrame(offsetCommit.key, offsetCommit.version, '0', commitRequest(topic, group, index));
     frames.push({ connection: index % connections, bytes });
   }
   const respond = (errorCode: number): Promise<Buffer> => {
@@ -45,11 +45,11 @@ export async function commitFrames(topic: Topic, connections: number, groups: re
     return encodeResponse(offsetCommit.key, offsetCommit.version, { topics });
   };
   const good = await respond(0);
-  return { frames, responses: [good], errorAt: whereTheyDiffer(good, await respond(1)) };
+  return { frames, responses: [good], errorAt: firstDifference(good, await respond(1)) };
 }
 
 /** Finds the group coordinators, which creates the offsets topic, and waits until they all accept commits. */
-export async function untilCoordinated(port: number, topic: Topic, groups: readonly string[]): Promise<void> {
+export async function waitForCoordinators(port: number, topic: Topic, groups: readonly string[]): Promise<void> {
   const client = await TestConnection.connect(port);
   try {
     await until('the coordinators', async () => {
@@ -59,7 +59,7 @@ export async function untilCoordinated(port: number, topic: Topic, groups: reado
     });
     for (const group of groups) {
       await until(group, async () => {
-        const body = commitOf(topic, group, 0);
+        const body = commitRequest(topic, group, 0);
         const { topics } = await client.call<OffsetCommitResponse>(offsetCommit.key, offsetCommit.version, body);
         return topics[0].partitions[0].errorCode === 0;
       });

@@ -40,7 +40,7 @@ export interface ClientResult {
 }
 
 /** The process that a round measures. */
-export interface Measured {
+export interface MeasuredProcess {
   readonly port: number;
   readonly pid: number;
 }
@@ -51,7 +51,7 @@ export interface Round extends ClientResult {
 }
 
 /** Throws if no request was counted, because there would be nothing to report. */
-export async function runClient(target: Measured, frames: FrameSet, options: ClientOptions): Promise<Round> {
+export async function runClient(target: MeasuredProcess, frames: FrameSet, options: ClientOptions): Promise<Round> {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-load-'));
   const file = join(directory, 'frames');
   writeFrames(file, frames.frames);

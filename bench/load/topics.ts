@@ -34,7 +34,7 @@ export async function createTopic(
     };
     const { topics } = await client.call<CreateTopicsResponse>(createTopics.key, createTopics.version, body);
     if (topics[0].errorCode !== 0) throw new Error(`creating ${name}: error ${topics[0].errorCode}`);
-    await untilLed(client, name, partitions);
+    await waitForLeaders(client, name, partitions);
     await untilServed(client, name, partitions);
     return { name, id: topics[0].topicId, partitions };
   } finally {
@@ -42,7 +42,7 @@ export async function createTopic(
   }
 }
 
-async function untilLed(client: TestConnection, name: string, partitions: number): Promise<void> {
+async function waitForLeaders(client: TestConnection, name: string, partitions: number): Promise<void> {
   const body = { topics: [{ name }], allowAutoTopicCreation: false, includeTopicAuthorizedOperations: false };
   for (let round = 0; round < 500; round++) {
     const { topics } = await client.call<MetadataResponse>(metadata.key, metadata.version, body);

@@ -14,7 +14,7 @@ import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { compile } from '../compile.ts';
 import { type BatchShape, transactionalBatch } from './batches.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
-import { whereTheyDiffer } from './frames.ts';
+import { firstDifference } from './frames.ts';
 import { runProgram } from './run-program.ts';
 import type { Topic } from './topic.ts';
 
@@ -84,7 +84,7 @@ async function startProducers(port: number, name: string, count: number): Promis
   const client = await TestConnection.connect(port);
   try {
     const ids = Array.from({ length: count }, (_, index) => `${name}-${index}`);
-    await untilCodeIs0('the coordinators', async () => {
+    await retryUntilSuccess('the coordinators', async () => {
       const body = { keyType: ofTransactions, coordinatorKeys: ids };
       const found = await client.call<FindCoordinatorResponse>(findCoordinator.key, findCoordinator.version, body);
       return found.coordinators.find(({ errorCode }) => errorCode !== 0) ?? found.coordinators[0];
@@ -92,7 +92,7 @@ async function startProducers(port: number, name: string, count: number): Promis
     return await Promise.all(
       ids.map(async (transactionalId) => {
         const body = { transactionalId, transactionTimeoutMs: timeoutMs, producerId: -1n, producerEpoch: -1 };
-        const { producerId, producerEpoch: epoch } = await untilCodeIs0(transactionalId, () =>
+        const { producerId, producerEpoch: epoch } = await retryUntilSuccess(transactionalId, () =>
           client.call<InitProducerIdResponse>(initProducerId.key, initProducerId.version, body),
         );
         return { transactionalId, producerId, epoch };
@@ -103,7 +103,10 @@ async function startProducers(port: number, name: string, count: number): Promis
   }
 }
 
-async function untilCodeIs0<T extends { readonly errorCode: number }>(what: string, ask: () => Promise<T>): Promise<T> {
+async function retryUntilSuccess<T extends { readonly errorCode: number }>(
+  what: string,
+  ask: () => Promise<T>,
+): Promise<T> {
   const giveUpAtMs = performance.now() + waitTimeoutMs;
   for (;;) {
     const response = await ask();
@@ -125,11 +128,11 @@ async function headOf(topic: Topic, { producers, partitions }: TransactionLoad):
     return encodeResponse(produce.key, produce.version, { responses });
   };
   const good = await respond(-1);
-  const errorAt = whereTheyDiffer(good, await respond(0));
-  const errorStep = partitions === 1 ? 0 : whereTheyDiffer(good, await respond(1)) - errorAt;
+  const errorAt = firstDifference(good, await respond(0));
+  const errorStep = partitions === 1 ? 0 : firstDifference(good, await respond(1)) - errorAt;
   const end = (errorCode: number) => encodeResponse(endTransaction.key, endTransaction.version, { errorCode });
-  const endErrorAt = whereTheyDiffer(await end(0), await end(1));
-  return words(producers, partitions, errorAt, errorStep, endErrorAt);
+  const endErrorAt = firstDifference(await end(0), await end(1));
+  return encodeUint32s(producers, partitions, errorAt, errorStep, endErrorAt);
 }
 
 async function specOf(producer: Producer, index: number, topic: Topic, load: TransactionLoad): Promise<Buffer> {
@@ -159,8 +162,13 @@ async function specOf(producer: Producer, index: number, topic: Topic, load: Tra
       committed: true,
     });
   const end = await endFrame(0);
-  const endEpochAt = whereTheyDiffer(end, await endFrame(1));
-  return Buffer.concat([words(patches.length, frame.length, end.length, endEpochAt, epoch), ...patches, frame, end]);
+  const endEpochAt = firstDifference(end, await endFrame(1));
+  return Buffer.concat([
+    encodeUint32s(patches.length, frame.length, end.length, endEpochAt, epoch),
+    ...patches,
+    frame,
+    end,
+  ]);
 }
 
 /** CRC checksums are linear: the effect of one changed bit does not depend on the other bits. */
@@ -171,9 +179,9 @@ function patchOf(batch: Uint8Array, at: number): Buffer {
     new DataView(changed.buffer).setUint16(batchLayout.producerEpoch, 1 << bit);
     return (crc ^ computeBatchCrc(changed, 0, checksum)) >>> 0;
   });
-  return words(at + batchLayout.producerEpoch, at + batchLayout.crc, crc >>> 0, ...effects);
+  return encodeUint32s(at + batchLayout.producerEpoch, at + batchLayout.crc, crc >>> 0, ...effects);
 }
 
-function words(...numbers: readonly number[]): Buffer {
+function encodeUint32s(...numbers: readonly number[]): Buffer {
   return Buffer.from(new Uint32Array(numbers).buffer);
 }

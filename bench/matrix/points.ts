@@ -51,13 +51,13 @@ export function parsePoint(text: string): Point {
     const [name, value = ''] = word.split('=', 2);
     const axis = axisNames.find((one) => one === name);
     if (axis === undefined) throw new Error(`there is no axis ${name}: ${axisNames.join(', ')}`);
-    if (!isValue(axis, value)) throw new Error(`${axis} is one of ${axes[axis].join(', ')}, not ${value}`);
+    if (!isValidValue(axis, value)) throw new Error(`${axis} is one of ${axes[axis].join(', ')}, not ${value}`);
     point[axis] = value;
   }
   return point as Point;
 }
 
-function isValue(axis: Axis, value: string): boolean {
+function isValidValue(axis: Axis, value: string): boolean {
   if (axis === 'partitions' || axis === 'connections') return /^[1-9]\d{0,3}$/.test(value);
   return (axes[axis] as readonly string[]).includes(value);
 }
@@ -108,7 +108,7 @@ export function allPoints(): Point[] {
         ({ partitions, connections }) => Number(partitions) <= 100 && Number(connections) <= 20,
       ),
     ),
-  ].filter(isAffordable);
+  ].filter(fitsByteLimit);
 }
 
 /** A point, and those that differ from it along one axis. */
@@ -126,7 +126,7 @@ function sweeps(center: Point, along: readonly Axis[]): Point[] {
  */
 const maxBytes = 128 * 1024 * 1024;
 
-function isAffordable(point: Point): boolean {
+function fitsByteLimit(point: Point): boolean {
   const bytes = batchShapes[point.batch].batchBytes ?? 0;
   return Math.max(Number(point.partitions), Number(point.connections)) * bytes <= maxBytes;
 }

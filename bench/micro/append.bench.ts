@@ -11,7 +11,7 @@ import { logFixture, openTestLog, testBatch } from '../../test/support/worlds/lo
 import { SimulatedDisk } from '../../test/support/worlds/simulated-disk.ts';
 
 /** A disk that discards all writes, so that only the log's own work is measured. */
-class ForgetfulDisk extends SimulatedDisk {
+class DiscardingDisk extends SimulatedDisk {
   override write(...[, , buffers, done]: Parameters<SimulatedDisk['write']>): void {
     let bytes = 0;
     for (const buffer of buffers) bytes += buffer.length;
@@ -28,7 +28,7 @@ export async function register(bench: Bench): Promise<void> {
     ['one record', 1],
     ['600 records, 64 KB', 600],
   ] as const) {
-    const log = await openTestLog(new ForgetfulDisk(), fixture, {
+    const log = await openTestLog(new DiscardingDisk(), fixture, {
       config: { segmentBytes: defaultLogConfig.segmentBytes },
     });
     const batch = testBatch({ count, valueBytes: 100, timestampMs: fixture.clock.wallMs() });

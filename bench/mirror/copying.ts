@@ -27,11 +27,11 @@ interface Side {
 const partitionsOf = ({ name: topic, partitions }: Topic) =>
   Array.from({ length: partitions }, (_, partition) => ({ topic, partition }));
 
-const endsIn = ({ client }: Site, topic: Topic) =>
+const endOffsets = ({ client }: Site, topic: Topic) =>
   client.admin.offsets(partitionsOf(topic).map((each) => ({ ...each, at: 'latest' })));
 
 async function recordCount(site: Site, topic: Topic): Promise<number> {
-  return (await endsIn(site, topic)).reduce((sum, { offset }) => sum + offset, 0);
+  return (await endOffsets(site, topic)).reduce((sum, { offset }) => sum + offset, 0);
 }
 
 /** The copier is suspended while the backlog is written. */
@@ -59,7 +59,7 @@ async function measureRound(source: Site, side: Side, bytes: number): Promise<Fi
   const latency = await mirrorLatency(source.client, destination.client, partitionsOf(topic), timed);
   // A mirror follows the source's log start offset by itself.
   for (const site of side.name === 'ours' ? [source] : [source, destination])
-    await site.client.admin.deleteRecords(await endsIn(site, topic));
+    await site.client.admin.deleteRecords(await endOffsets(site, topic));
   await sleep(1000);
   return { ...backlog, ...latency };
 }

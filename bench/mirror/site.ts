@@ -1,5 +1,5 @@
 import { type Client, connect } from '../../client/client.ts';
-import { MillraceHere } from '../../test/support/clients/millrace-here.ts';
+import { InProcessCli } from '../../test/support/clients/in-process-cli.ts';
 import { startBroker } from '../brokers.ts';
 import type { Options } from '../options.ts';
 
@@ -9,7 +9,7 @@ export interface Site extends AsyncDisposable {
   readonly port: number;
   readonly pid: number;
   readonly client: Client;
-  readonly millrace: MillraceHere;
+  readonly millrace: InProcessCli;
 }
 
 export async function startSite(name: 'ours' | 'peer', options: Options): Promise<Site> {
@@ -21,5 +21,5 @@ export async function startSite(name: 'ours' | 'peer', options: Options): Promis
     await client.close();
     await target.stop();
   };
-  return { address, port, pid, client, millrace: new MillraceHere(address), [Symbol.asyncDispose]: stop };
+  return { address, port, pid, client, millrace: new InProcessCli(address), [Symbol.asyncDispose]: stop };
 }

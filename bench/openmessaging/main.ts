@@ -3,10 +3,10 @@
  */
 import { hostname, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
-import { placesOf } from '../memory-disk.ts';
-import { type Options, readOptions, unusual, wordsOf } from '../options.ts';
+import { storageKindsOf } from '../memory-disk.ts';
+import { nonDefaultOptions, type Options, readOptions, wordsOf } from '../options.ts';
 import type { Progress } from '../progress.ts';
-import type { Measured, Warmth } from '../report.ts';
+import type { Measured, WarmUpResult } from '../report.ts';
 import { measuredRounds, sidesOf } from '../rounds.ts';
 import { runMain } from '../run-main.ts';
 import { runSteps, type Step } from '../steps.ts';
@@ -60,7 +60,7 @@ await runMain(async () => {
   const given = wordsOf(values, ['rounds', 'ballast-gb', 'results', 'no-ours', 'no-peer', 'list']);
   // A missing installation fails the command, not each of its steps.
   if (!values.list) findBenchmark(values.source);
-  const steps = placesOf(values.on).flatMap((place) => {
+  const steps = storageKindsOf(values.on).flatMap((place) => {
     const options = readOptions([...given, ...(place === 'disk' ? ['--disk', values.disk] : [])], hostname())!;
     return values.workload.map((pair) => stepOf(pair, shape, options, values.source));
   });
@@ -72,7 +72,7 @@ function stepOf(pair: string, shape: Omit<Trial, 'workload' | 'driver'>, options
   if (driver === undefined) throw new Error(`--workload takes WORKLOAD:DRIVER, such as ${usualPairs[0]}`);
   const { nodes, rate } = shape;
   const besides = [...(nodes === 1 ? [] : [`nodes=${nodes}`]), ...(rate === null ? [] : [`rate=${rate}`])];
-  const name = ['openmessaging', workload, driver, ...besides, ...unusual(options)].join(' ');
+  const name = ['openmessaging', workload, driver, ...besides, ...nonDefaultOptions(options)].join(' ');
   return {
     name,
     options,
@@ -81,7 +81,7 @@ function stepOf(pair: string, shape: Omit<Trial, 'workload' | 'driver'>, options
 }
 
 async function measure(trial: Trial, benchmark: Benchmark, options: Options, progress: Progress): Promise<Measured> {
-  const warmth: Partial<Record<'ours' | 'peer', Warmth>> = {};
+  const warmth: Partial<Record<'ours' | 'peer', WarmUpResult>> = {};
   const { rounds } = await measuredRounds(sidesOf(options), { rounds: options.rounds }, progress, async ({ name }) => {
     const ran = await runTrial(name, trial, benchmark, options);
     // One run that was not steady makes the result doubtful.

@@ -34,7 +34,7 @@ export function figuresOf(report: Report, busyCores: number): Figures {
 }
 
 /** Parses the line that the benchmark logs every ten seconds. Returns null for any other line. */
-export function periodOf(line: string): Figures | null {
+export function parseProgressLine(line: string): Figures | null {
   const found = /Pub rate +([\d.]+) msg\/s .* Pub Latency \(ms\) avg: +[\d.]+ - 50%: +[\d.]+ - 99%: +([\d.]+)/.exec(
     line,
   );

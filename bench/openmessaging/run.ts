@@ -10,11 +10,11 @@ import { bootstrapServers } from '../../cli/millrace/cluster/layout.ts';
 import { endWithUs } from '../children.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import type { Options } from '../options.ts';
-import type { Figures, Warmth } from '../report.ts';
-import { warmthOf } from '../rounds.ts';
+import type { Figures, WarmUpResult } from '../report.ts';
+import { warmUpResultOf } from '../rounds.ts';
 import { collect } from '../target.ts';
 import type { Benchmark } from './installation.ts';
-import { figuresOf, periodOf } from './reports.ts';
+import { figuresOf, parseProgressLine } from './reports.ts';
 
 export interface Trial {
   /** Names of files in the benchmark's `workloads/` and `driver-kafka/` directories. */
@@ -52,7 +52,7 @@ export async function runTrial(
   trial: Trial,
   benchmark: Benchmark,
   options: Options,
-): Promise<{ readonly figures: Figures; readonly warmth: Warmth | null }> {
+): Promise<{ readonly figures: Figures; readonly warmth: WarmUpResult | null }> {
   await using ends = new AsyncDisposableStack();
   const directory = ends.adopt(mkdtempSync(join(tmpdir(), 'millrace-openmessaging-')), (path) =>
     rmSync(path, { recursive: true, force: true }),
@@ -76,7 +76,7 @@ export async function runTrial(
   /** Samples taken at the start of the measured phase and every ten seconds after that. */
   const marks: { readonly atMs: number; readonly cpu: number }[] = [];
   createInterface({ input: child.stderr }).on('line', (line) => {
-    const period = periodOf(line);
+    const period = parseProgressLine(line);
     if (period !== null && marks.length === 0) warming.push(period);
     else if (period !== null || line.includes('Starting benchmark traffic')) {
       marks.push({ atMs: performance.now(), cpu: cluster.targets.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0) });
@@ -89,7 +89,7 @@ export async function runTrial(
   if (!isWritten()) throw new Error(`the benchmark wrote no result:\n${output().slice(-3000)}`);
   const [first, last] = [marks[0], marks.at(-1)!];
   const busyCores = (1000 * (last.cpu - first.cpu)) / (last.atMs - first.atMs);
-  const warmth = warming.length === 0 ? null : warmthOf(warming, trial.warmMinutes * 60);
+  const warmth = warming.length === 0 ? null : warmUpResultOf(warming, trial.warmMinutes * 60);
   return { figures: figuresOf(JSON.parse(readFileSync(report, 'utf8')), busyCores), warmth };
 }
 

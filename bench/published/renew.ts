@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { readReport } from '../../cli/millrace/bench/results/report.ts';
 import { reportHeader } from '../../cli/millrace/bench/session.ts';
 import { clusterSteps } from '../cluster/command.ts';
-import { refuseMemory } from '../memory-disk.ts';
+import { requireRealDisk } from '../memory-disk.ts';
 import { readOptions, usualWarmSeconds, wordsOf } from '../options.ts';
 import { runSteps } from '../steps.ts';
 import { planOf } from '../suite.ts';
@@ -49,7 +49,7 @@ export async function figuresCommand(args: readonly string[]): Promise<void> {
       process.stdout.write(`${name.padEnd(16)}${String(minutes).padStart(2)} min  node bench/${command}\n`);
     return;
   }
-  refuseMemory(values.disk);
+  requireRealDisk(values.disk);
   // Nodes start from the bundle, as those of a release do.
   if (values.to === undefined && !runScript('tools/bundle.ts')) throw new Error('the bundle could not be built');
   for (const run of chosen) {

@@ -1,12 +1,12 @@
 /** Compares produce performance on a node with an idle gateway and on a node without a gateway. */
 
-import { inTurn } from '../../cli/millrace/bench/scenarios/rounds.ts';
+import { alternateOrder } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { freePort } from '../../test/support/nodes/free-port.ts';
 import { type Broker, startBroker, stopBrokers } from '../brokers.ts';
 import type { Load } from '../load/load.ts';
 import { loadRounds } from '../load-rounds.ts';
 import type { Options } from '../options.ts';
-import { withUsedPages } from '../pages.ts';
+import { withLowRetention } from '../pages.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
 
@@ -31,13 +31,13 @@ export async function measureIdleGateway(options: Options, progress: Progress): 
   const rounds: Measured['rounds'][number][] = [];
   try {
     for (const [figure, listener] of Object.entries(listeners)) {
-      const broker = await startBroker('ours', withUsedPages(options), { 'millrace.http.listeners': listener });
+      const broker = await startBroker('ours', withLowRetention(options), { 'millrace.http.listeners': listener });
       nodes.push({ figure, broker });
     }
     const once = { ...options, rounds: 1, firstRounds: 0, warmSeconds: 0, sink: false };
     for (let round = -options.firstRounds; round < options.rounds; round++) {
       const figures: Record<string, number> = {};
-      for (const { figure, broker } of inTurn(nodes, round)) {
+      for (const { figure, broker } of alternateOrder(nodes, round)) {
         const [measured] = (await loadRounds([broker], load, once, progress)).rounds;
         figures[figure] = measured.figures['MB/s'];
       }

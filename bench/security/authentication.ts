@@ -7,12 +7,12 @@ import { cpuSeconds, residentMb } from '../../cli/millrace/bench/cluster/process
 import { Histogram } from '../../cli/millrace/bench/load/histogram.ts';
 import { TlsClient } from '../../engine/io/net/tls-client.ts';
 import { ownAuthentication } from '../../test/support/nodes/sasl-properties.ts';
-import { TrialCertificates } from '../../test/support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../test/support/nodes/test-certificates.ts';
 import { generatorRound } from '../generator.ts';
 import type { Options } from '../options.ts';
 import { startOurs } from '../peer/ours.ts';
 import type { Measured } from '../report.ts';
-import { authenticateOften, neverFinish } from './load.ts';
+import { authenticateAtRate, openStalledConnections } from './load.ts';
 import { writeSecureFiles } from './node-files.ts';
 
 const seconds = 15;
@@ -22,7 +22,7 @@ const producer = { recordBytes: 100, partitions: 6, producers: 1, consumers: 1, 
 const user = { username: 'bench', password: 'bench-secret' };
 
 export async function measureAuthentication(options: Options): Promise<Measured> {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const files = await writeSecureFiles(options, certificates, 'SASL_SSL');
   const { port, securePort } = files;
   const holds = join(files.directory, 'holds');
@@ -49,7 +49,7 @@ export async function measureAuthentication(options: Options): Promise<Measured>
   const tls = new TlsClient(certificates.material(null));
   const cpuBefore = cpuSeconds(target.pid);
   await step('log-ins', async () => {
-    const reached = await authenticateOften(
+    const reached = await authenticateAtRate(
       securePort,
       tls,
       ownAuthentication('SCRAM-SHA-256', user),
@@ -63,7 +63,7 @@ export async function measureAuthentication(options: Options): Promise<Measured>
   const during: number[] = [];
   const sampling = setInterval(() => during.push(residentMb(target.pid).now), 250);
   await step('unfinished', async () => {
-    figures['unfinished/s'] = await neverFinish(securePort, unfinishedPerSecond, seconds);
+    figures['unfinished/s'] = await openStalledConnections(securePort, unfinishedPerSecond, seconds);
   });
   clearInterval(sampling);
   figures['unfinished: memory added MB'] = Math.max(...during) - residentBefore;

@@ -31,7 +31,7 @@ async function atRate(perSecond: number, seconds: number, max: number, begin: ()
 }
 
 /** Returns the achieved rate of authentications per second. */
-export async function authenticateOften(
+export async function authenticateAtRate(
   port: number,
   tls: TlsClient,
   login: SaslClients,
@@ -63,7 +63,7 @@ const beginnings = [
 const timeoutMs = 700;
 
 /** Returns the achieved rate of connections per second. */
-export async function neverFinish(port: number, perSecond: number, seconds: number): Promise<number> {
+export async function openStalledConnections(port: number, perSecond: number, seconds: number): Promise<number> {
   let next = 0;
   const begun = await atRate(perSecond, seconds, 4000, async () => {
     const beginning = beginnings[next++ % beginnings.length]!;

@@ -1,5 +1,5 @@
 import { freePorts } from '../../test/support/nodes/free-port.ts';
-import type { TrialCertificates } from '../../test/support/nodes/trial-certificates.ts';
+import type { TestCertificates } from '../../test/support/nodes/test-certificates.ts';
 import type { Options } from '../options.ts';
 import { logRoot, type NodeFiles, writeNodeFiles } from '../peer/node-properties.ts';
 
@@ -11,7 +11,7 @@ export interface SecureFiles extends NodeFiles {
 /** Writes the files for a node with both a TLS listener and a plaintext listener. */
 export async function writeSecureFiles(
   options: Options,
-  certificates: TrialCertificates,
+  certificates: TestCertificates,
   protocol: 'SSL' | 'SASL_SSL',
 ): Promise<SecureFiles> {
   const [port, controllerPort, securePort] = (await freePorts(3)) as [number, number, number];

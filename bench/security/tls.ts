@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { kcatPath } from '../../test/support/clients/kcat.ts';
-import { TrialCertificates } from '../../test/support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../test/support/nodes/test-certificates.ts';
 import { outputOf } from '../load/run-program.ts';
 import { createTopic, deleteTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
@@ -25,7 +25,7 @@ interface Node {
   readonly securePort: number;
 }
 
-async function start(name: 'ours' | 'peer', options: Options, certificates: TrialCertificates): Promise<Node> {
+async function start(name: 'ours' | 'peer', options: Options, certificates: TestCertificates): Promise<Node> {
   const files = await writeSecureFiles(options, certificates, 'SSL');
   if (name === 'peer') formatApache(files);
   return {
@@ -38,7 +38,7 @@ async function start(name: 'ours' | 'peer', options: Options, certificates: Tria
 export async function measureTls(options: Options, progress: Progress): Promise<Measured> {
   const kcat = kcatPath();
   if (kcat === null) throw new Error('the load comes from kcat, which is not installed');
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const input = join(certificates.directory, 'records');
   writeFileSync(input, `${'x'.repeat(recordBytes - 1)}\n`.repeat(records));
   const nodes = await Promise.all(sidesOf(options).map(({ name }) => start(name, options, certificates)));

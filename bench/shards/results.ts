@@ -5,7 +5,7 @@ import { warmUpWarnings } from '../../cli/millrace/bench/scenarios/rounds.ts';
 import { reportHeader } from '../../cli/millrace/bench/session.ts';
 import { describeCommit } from '../../test/support/nodes/commit.ts';
 import { lineOf, type Rounds } from '../report.ts';
-import { joinedRounds } from '../rounds.ts';
+import { mergeRounds } from '../rounds.ts';
 import type { Column } from './columns.ts';
 import type { ShardsOptions } from './options.ts';
 
@@ -29,7 +29,7 @@ export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOption
     const { label, checkout } = cell.column;
     const run = {
       workload: [`fixed-load ${row}`, label, ...settings].join(' '),
-      ...joinedRounds([...new Set([cell, ...peers])]),
+      ...mergeRounds([...new Set([cell, ...peers])]),
       details: checkout === undefined ? {} : describeCommit(checkout),
     };
     return {

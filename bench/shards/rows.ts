@@ -39,13 +39,13 @@ const latencyRecordsPerSecond = 1000;
 const filledBatches = 256;
 
 export const rounds: Readonly<Record<RowName, (side: Side, options: RoundOptions) => Promise<Figures>>> = {
-  rest: restRound,
+  rest: idleRound,
   produce: produceRound,
   kcat: kcatRound,
   'one-record': oneRecordRound,
   latency: endToEndRound,
   saturated: saturatedRound,
-  'rest-after': restRound,
+  'rest-after': idleRound,
 };
 
 /** `factor` converts CPU seconds to the unit. A JVM's main thread is idle, so only Millrace gets per-thread figures. */
@@ -140,7 +140,7 @@ async function endToEndRound(side: Side, { seconds, rateFactor }: RoundOptions):
 }
 
 /** The broker has the partitions of an empty topic and no connections. */
-function restRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
+function idleRound(side: Side, { seconds }: RoundOptions): Promise<Figures> {
   return withTopic(side, partitions, async () => {
     await pause(Math.min(1, seconds) * 1000);
     const used = monitorCpu(side.pid);

@@ -5,7 +5,7 @@ import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { percentile } from '../../cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { setShareGroupOffsets } from '../../client/share-groups.ts';
-import { overRounds } from '../brokers.ts';
+import { runOnEachBroker } from '../brokers.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
@@ -75,7 +75,7 @@ export function runShare(workload: keyof typeof shareLoads, options: Options, pr
       });
     });
   };
-  return overRounds({ members: count, ...limit, ...shape, properties }, properties, options, progress, round);
+  return runOnEachBroker({ members: count, ...limit, ...shape, properties }, properties, options, progress, round);
 }
 
 async function fill(port: number, gb: number): Promise<{ readonly topic: Topic; readonly backlog: number }> {

@@ -1,8 +1,8 @@
 /** Renders a soak test as SVG: a small chart per series, with ticks below it for the restarts. */
-import { show } from '../../cli/millrace/bench/results/figures.ts';
+import { formatNumber } from '../../cli/millrace/bench/results/figures.ts';
 import { type Markup, markup } from '../../cli/millrace/bench/results/markup.ts';
-import { colors, picture } from '../../cli/millrace/bench/results/picture.ts';
-import { showSeconds } from '../progress.ts';
+import { colors, svgDocument } from '../../cli/millrace/bench/results/picture.ts';
+import { formatSeconds } from '../progress.ts';
 import type { Timeline } from './soak.ts';
 import { isLongEnough, type Series, seriesOf } from './stability.ts';
 
@@ -19,19 +19,19 @@ export function soakChart(what: string, timeline: Timeline): string {
   const cells = all.map((series, index) => {
     const [left, top] = [(index % columns) * cell.width, headHeight + Math.floor(index / columns) * cell.height];
     const color = series.isStable || !isLongEnough(timeline) ? colors.ours : colors.peer;
-    return markup`<g transform="translate(${left} ${top})">${drawn(series, x, color)}
+    return markup`<g transform="translate(${left} ${top})">${drawSeries(series, x, color)}
 <path d="M${plot.left} ${plot.top + plot.height}h${plot.width}${ticks}" stroke="${colors.faint}"/></g>`;
   });
-  const title = `${what}: ${showSeconds(endMs / 1000)}, ${timeline.restartsAtMs.length} restarts (the ticks)`;
-  return picture(title, columns * cell.width, headHeight + Math.ceil(all.length / columns) * cell.height, cells);
+  const title = `${what}: ${formatSeconds(endMs / 1000)}, ${timeline.restartsAtMs.length} restarts (the ticks)`;
+  return svgDocument(title, columns * cell.width, headHeight + Math.ceil(all.length / columns) * cell.height, cells);
 }
 
-function drawn({ name, points }: Series, x: (atMs: number) => number, color: string): Markup {
+function drawSeries({ name, points }: Series, x: (atMs: number) => number, color: string): Markup {
   const max = Math.max(...points.map(([, value]) => value)) || 1;
   const y = (value: number): number => plot.top + plot.height * (1 - value / max);
   const line = points.map(([atMs, value]) => `${x(atMs).toFixed(1)},${Math.round(y(value))}`).join(' ');
   return markup`<text x="${plot.left}" y="13">${name}</text>
-<text x="${plot.left - 4}" y="${y(max) + 6}" text-anchor="end" fill="${colors.faint}">${show(max)}</text>
+<text x="${plot.left - 4}" y="${y(max) + 6}" text-anchor="end" fill="${colors.faint}">${formatNumber(max)}</text>
 <text x="${plot.left - 4}" y="${y(0)}" text-anchor="end" fill="${colors.faint}">0</text>
 <polyline points="${line}" fill="none" stroke="${color}"/>`;
 }

@@ -4,21 +4,21 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { acknowledgeType } from '../../engine/protocol/share-calls.ts';
 import { write } from './record-tasks.ts';
-import { nodeIds } from './stage.ts';
-import { expectNoError, type Visitor } from './visitor.ts';
+import { expectNoError, type SoakClient } from './soak-client.ts';
+import { nodeIds } from './soak-environment.ts';
 
 const topic = 'events';
 const rebalanceTimeoutMs = 30_000;
-const leaves = (turn: number): boolean => turn % 5 !== 4;
+const shouldLeaveGroup = (turn: number): boolean => turn % 5 !== 4;
 
-async function commit(visitor: Visitor, node: number, memberId: string, epoch: number): Promise<void> {
+async function commit(visitor: SoakClient, node: number, memberId: string, epoch: number): Promise<void> {
   const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 1n }] }];
   const request = { groupId: visitor.name, memberId, generationIdOrMemberEpoch: epoch, topics };
   const response = await visitor.ask(node, apiKey.OffsetCommit, 9, request);
   expectNoError('OffsetCommit', response.topics[0]?.partitions[0]?.errorCode);
 }
 
-export async function classicGroup(visitor: Visitor, turn: number): Promise<void> {
+export async function classicGroup(visitor: SoakClient, turn: number): Promise<void> {
   const groupId = visitor.name;
   const node = await visitor.coordinator('group', groupId);
   const protocols = [{ name: 'range', metadata: subscriptionBytes([topic]) }];
@@ -30,10 +30,10 @@ export async function classicGroup(visitor: Visitor, turn: number): Promise<void
   const synced = await visitor.ask(node, apiKey.SyncGroup, 4, { groupId, memberId, generationId, assignments });
   expectNoError('SyncGroup', synced.errorCode);
   await commit(visitor, node, memberId, generationId);
-  if (leaves(turn)) await visitor.ask(node, apiKey.LeaveGroup, 4, { groupId, members: [{ memberId }] });
+  if (shouldLeaveGroup(turn)) await visitor.ask(node, apiKey.LeaveGroup, 4, { groupId, members: [{ memberId }] });
 }
 
-export async function consumerGroup(visitor: Visitor, turn: number): Promise<void> {
+export async function consumerGroup(visitor: SoakClient, turn: number): Promise<void> {
   const member = { groupId: visitor.name, memberId: `member-${turn}` };
   const node = await visitor.coordinator('group', member.groupId);
   const isByPattern = visitor.stage.hasPatterns && turn % 2 === 1;
@@ -42,10 +42,10 @@ export async function consumerGroup(visitor: Visitor, turn: number): Promise<voi
   const joined = await visitor.ask(node, apiKey.ConsumerGroupHeartbeat, 1, join);
   expectNoError('ConsumerGroupHeartbeat', joined.errorCode);
   await commit(visitor, node, member.memberId, joined.memberEpoch);
-  if (leaves(turn)) await visitor.ask(node, apiKey.ConsumerGroupHeartbeat, 1, { ...member, memberEpoch: -1 });
+  if (shouldLeaveGroup(turn)) await visitor.ask(node, apiKey.ConsumerGroupHeartbeat, 1, { ...member, memberEpoch: -1 });
 }
 
-export async function streamsGroup(visitor: Visitor, turn: number): Promise<void> {
+export async function streamsGroup(visitor: SoakClient, turn: number): Promise<void> {
   const member = { groupId: visitor.name, memberId: `member-${turn}` };
   const node = await visitor.coordinator('group', member.groupId);
   const topology = { epoch: 0, subtopologies: [{ subtopologyId: '0', sourceTopics: [topic] }] };
@@ -54,11 +54,11 @@ export async function streamsGroup(visitor: Visitor, turn: number): Promise<void
   const joined = await visitor.ask(node, apiKey.StreamsGroupHeartbeat, 0, join);
   expectNoError('StreamsGroupHeartbeat', joined.errorCode);
   await commit(visitor, node, member.memberId, joined.memberEpoch);
-  if (leaves(turn)) await visitor.ask(node, apiKey.StreamsGroupHeartbeat, 0, { ...member, memberEpoch: -1 });
+  if (shouldLeaveGroup(turn)) await visitor.ask(node, apiKey.StreamsGroupHeartbeat, 0, { ...member, memberEpoch: -1 });
 }
 
 /** Every other visit uses the long-lived group `queue`. */
-export async function shareGroup(visitor: Visitor, turn: number): Promise<void> {
+export async function shareGroup(visitor: SoakClient, turn: number): Promise<void> {
   await deleteEmptyShareGroups(visitor);
   const member = { groupId: turn % 2 === 0 ? 'queue' : visitor.name, memberId: `member-${turn}` };
   const node = await visitor.coordinator('group', member.groupId);
@@ -82,7 +82,7 @@ export async function shareGroup(visitor: Visitor, turn: number): Promise<void> 
     expectNoError('ShareFetch', response.errorCode);
     return response.responses[0]?.partitions[0]?.acquiredRecords[0];
   });
-  if (!leaves(turn)) return;
+  if (!shouldLeaveGroup(turn)) return;
   const acknowledgementBatches = [{ firstOffset, lastOffset, acknowledgeTypes: [acknowledgeType.accept] }];
   const topics = [{ topicId, partitions: [{ partitionIndex, acknowledgementBatches }] }];
   const response = await visitor.ask(leader, apiKey.ShareAcknowledge, 1, { ...member, shareSessionEpoch: -1, topics });
@@ -91,7 +91,7 @@ export async function shareGroup(visitor: Visitor, turn: number): Promise<void> 
 }
 
 /** As in Apache Kafka, share groups never expire, so an administrator has to delete them. */
-async function deleteEmptyShareGroups(visitor: Visitor): Promise<void> {
+async function deleteEmptyShareGroups(visitor: SoakClient): Promise<void> {
   for (const node of nodeIds) {
     const { groups } = await visitor.ask(node, apiKey.ListGroups, 5, {
       typesFilter: ['share'],

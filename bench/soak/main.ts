@@ -6,8 +6,8 @@ import { parseArgs } from 'node:util';
 import { exitOnSignals } from '../children.ts';
 import { readProperties } from '../options.ts';
 import { runMain } from '../run-main.ts';
-import { judge, saverOf } from './outcome.ts';
-import { RealStage } from './real-stage.ts';
+import { reportVerdict, saverOf } from './outcome.ts';
+import { RealSoakEnvironment } from './real-soak-environment.ts';
 import { Soak } from './soak.ts';
 import { minBeats } from './stability.ts';
 
@@ -36,12 +36,12 @@ async function main(): Promise<void> {
   exitOnSignals();
   const save = saverOf(values.out, 'Node 1 of three under a load of every kind');
   const root = mkdtempSync(join(values['log-root'], 'millrace-soak-'));
-  await using stage = await RealStage.start(root, readProperties(values.property));
+  await using stage = await RealSoakEnvironment.start(root, readProperties(values.property));
   process.once('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
   const soak = new Soak(stage);
   const { timeline } = soak;
   process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the timeline so far.\n`);
   await soak.run(minutes * 60_000, () => timeline.samples.length % 6 === 0 && save(timeline));
   save(timeline);
-  judge(timeline);
+  reportVerdict(timeline);
 }

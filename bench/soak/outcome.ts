@@ -5,7 +5,7 @@ import { describeMachine } from '../../cli/millrace/bench/cluster/process-stats.
 import { describeCommit } from '../../test/support/nodes/commit.ts';
 import { soakChart } from './chart.ts';
 import type { Timeline } from './soak.ts';
-import { complaintsOf, summaryOf, verdictOf } from './stability.ts';
+import { problemsOf, summaryOf, verdictOf } from './stability.ts';
 
 /** Call it before the soak begins. The function that it returns writes `out`.svg and `out`.json. */
 export function saverOf(out: string, title: string): (timeline: Timeline) => void {
@@ -19,7 +19,7 @@ export function saverOf(out: string, title: string): (timeline: Timeline) => voi
 }
 
 /** Prints the verdict and sets the exit status. */
-export function judge(timeline: Timeline): void {
+export function reportVerdict(timeline: Timeline): void {
   process.stdout.write(`${summaryOf(timeline)}\nVerdict: ${verdictOf(timeline)}.\n`);
-  if (complaintsOf(timeline).length > 0) process.exitCode = 1;
+  if (problemsOf(timeline).length > 0) process.exitCode = 1;
 }

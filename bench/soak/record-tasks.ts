@@ -3,8 +3,8 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
-import { keptBeats, lastingNode } from './stage.ts';
-import { expectNoError, type Place, RetriableFailure, type Visitor } from './visitor.ts';
+import { expectNoError, type PartitionLocation, RetriableFailure, type SoakClient } from './soak-client.ts';
+import { keptBeats, lastingNode } from './soak-environment.ts';
 
 const timeoutMs = 5000;
 const value = new Uint8Array(200).fill(120);
@@ -21,20 +21,20 @@ export function lastingTopics(beatMs: number): Record<string, Record<string, str
   };
 }
 
-export async function createTopic(visitor: Visitor, name: string, keys: Record<string, string> = {}): Promise<void> {
+export async function createTopic(visitor: SoakClient, name: string, keys: Record<string, string> = {}): Promise<void> {
   const configs = Object.entries(keys).map(([key, text]) => ({ name: key, value: text }));
   const topics = [{ name, numPartitions: name === 'events' ? 3 : 1, replicationFactor: 3, configs }];
   const [made] = (await visitor.ask(lastingNode, apiKey.CreateTopics, 7, { topics, timeoutMs })).topics;
   if (made.errorCode !== errorCode.TOPIC_ALREADY_EXISTS) expectNoError(`making ${name}`, made.errorCode);
 }
 
-interface Written {
+interface RecordSpec {
   readonly key?: string;
   readonly isTombstone?: boolean;
   readonly delayMs?: number;
 }
 
-interface Writer {
+interface ProducerIdentity {
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
   readonly transactionalId?: string | null;
@@ -42,10 +42,10 @@ interface Writer {
 
 /** Returns the offset of the first record. A writer with a producer ID writes only once. */
 export async function write(
-  visitor: Visitor,
-  { topic, partition, leader }: Place,
-  records: readonly Written[],
-  { transactionalId = null, ...identity }: Writer = {},
+  visitor: SoakClient,
+  { topic, partition, leader }: PartitionLocation,
+  records: readonly RecordSpec[],
+  { transactionalId = null, ...identity }: ProducerIdentity = {},
 ): Promise<bigint> {
   const sequence = identity.producerId === undefined ? {} : { ...identity, baseSequence: 0 };
   const builder = new BatchBuilder({ ...sequence, isTransactional: transactionalId !== null });
@@ -67,7 +67,11 @@ export async function write(
 }
 
 /** Waits for committed records at `fetchOffset`. Opens a fetch session and abandons it. */
-async function read(visitor: Visitor, { topic, partition, leader }: Place, fetchOffset: bigint): Promise<void> {
+async function read(
+  visitor: SoakClient,
+  { topic, partition, leader }: PartitionLocation,
+  fetchOffset: bigint,
+): Promise<void> {
   const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 65_536 }] }];
   const request = { replicaId: -1, maxWaitMs: 500, minBytes: 1, isolationLevel: 1, sessionEpoch: 0, topics };
   await visitor.until(`records of ${topic}`, async () => {
@@ -77,22 +81,26 @@ async function read(visitor: Visitor, { topic, partition, leader }: Place, fetch
   });
 }
 
-async function newWriter(visitor: Visitor, node: number, transactionalId: string | null): Promise<Required<Writer>> {
+async function initProducer(
+  visitor: SoakClient,
+  node: number,
+  transactionalId: string | null,
+): Promise<Required<ProducerIdentity>> {
   const request = { transactionalId, transactionTimeoutMs: 10_000 };
   const response = await visitor.ask(node, apiKey.InitProducerId, 4, request);
   expectNoError('InitProducerId', response.errorCode);
   return { producerId: response.producerId, producerEpoch: response.producerEpoch, transactionalId };
 }
 
-export async function idempotentProducer(visitor: Visitor, turn: number): Promise<void> {
+export async function idempotentProducer(visitor: SoakClient, turn: number): Promise<void> {
   const place = await visitor.place('events', turn);
-  await read(visitor, place, await write(visitor, place, [{}, {}], await newWriter(visitor, place.leader, null)));
+  await read(visitor, place, await write(visitor, place, [{}, {}], await initProducer(visitor, place.leader, null)));
 }
 
 /** Most transactions commit, some abort, and a few are left to time out. */
-export async function transaction(visitor: Visitor, turn: number): Promise<void> {
+export async function transaction(visitor: SoakClient, turn: number): Promise<void> {
   const node = await visitor.coordinator('transaction', visitor.name);
-  const writer = { ...(await newWriter(visitor, node, visitor.name)), transactionalId: visitor.name };
+  const writer = { ...(await initProducer(visitor, node, visitor.name)), transactionalId: visitor.name };
   await write(visitor, await visitor.place('table'), [{ key: `account-${turn % 5}` }], writer);
   if (turn % 10 === 9) return;
   const response = await visitor.ask(node, apiKey.EndTxn, 5, { ...writer, committed: turn % 4 !== 3 });
@@ -100,13 +108,13 @@ export async function transaction(visitor: Visitor, turn: number): Promise<void>
 }
 
 /** Some keys are overwritten repeatedly. Others are written once and then deleted. */
-export async function compaction(visitor: Visitor, turn: number): Promise<void> {
+export async function compaction(visitor: SoakClient, turn: number): Promise<void> {
   const again = Array.from({ length: 10 }, (_, index) => ({ key: `key-${(turn + index) % 30}` }));
   const once = [{ key: visitor.name }, { key: visitor.name, isTombstone: true }];
   await write(visitor, await visitor.place('table'), [...again, ...once]);
 }
 
-export async function delayedRecord(visitor: Visitor): Promise<void> {
+export async function delayedRecord(visitor: SoakClient): Promise<void> {
   const place = await visitor.place('delayed');
   const { beatMs } = visitor.stage;
   const offset = await write(visitor, place, [{ delayMs: beatMs }, { delayMs: 15 * beatMs }]);
@@ -115,7 +123,7 @@ export async function delayedRecord(visitor: Visitor): Promise<void> {
 }
 
 /** Produces records, and reads one that is old enough to exist only in remote storage. */
-export async function tier(visitor: Visitor): Promise<void> {
+export async function tier(visitor: SoakClient): Promise<void> {
   const place = await visitor.place('tiered');
   await write(visitor, place, [{}, {}, {}]);
   const timestamp = BigInt(visitor.stage.wallMs() - (keptBeats - 10) * visitor.stage.beatMs);
@@ -127,7 +135,7 @@ export async function tier(visitor: Visitor): Promise<void> {
 }
 
 /** Creates and uses a topic, and deletes the topics of earlier visits. Every other topic is tiered. */
-export async function temporaryTopic(visitor: Visitor, turn: number): Promise<void> {
+export async function temporaryTopic(visitor: SoakClient, turn: number): Promise<void> {
   const all = await visitor.ask(lastingNode, apiKey.Metadata, 12, { topics: null });
   const topics = all.topics.filter(({ name }) => name?.startsWith('topic-')).map(({ name }) => ({ name }));
   if (topics.length > 0) {

@@ -4,11 +4,11 @@ import { spread } from '../../cli/millrace/bench/results/figures.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-tasks.ts';
 import * as records from './record-tasks.ts';
-import { lastingNode, nodeIds, type Stage } from './stage.ts';
-import { expectNoError, type Place, RetriableFailure, Visitor } from './visitor.ts';
+import { expectNoError, type PartitionLocation, RetriableFailure, SoakClient } from './soak-client.ts';
+import { lastingNode, nodeIds, type SoakEnvironment } from './soak-environment.ts';
 
 /** Each task with its interval in beats. */
-const tasks: Readonly<Record<string, readonly [number, (visitor: Visitor, turn: number) => Promise<void>]>> = {
+const tasks: Readonly<Record<string, readonly [number, (visitor: SoakClient, turn: number) => Promise<void>]>> = {
   producer: [4, records.idempotentProducer],
   transaction: [4, records.transaction],
   compaction: [4, records.compaction],
@@ -40,12 +40,12 @@ export interface Timeline {
 
 export class Soak {
   readonly timeline: Timeline;
-  private readonly stage: Stage;
+  private readonly stage: SoakEnvironment;
   private startedMs = 0;
   private endMs = 0;
   private writeTimesMs: number[] = [];
 
-  constructor(stage: Stage) {
+  constructor(stage: SoakEnvironment) {
     this.stage = stage;
     this.timeline = { beatMs: stage.beatMs, samples: [], restartsAtMs: [], tallies: {} };
   }
@@ -53,7 +53,7 @@ export class Soak {
   /** `sampled` is called after each sample. */
   async run(forMs: number, sampled: () => void = () => {}): Promise<void> {
     const { stage } = this;
-    await using steady = await Visitor.arrive(stage, 'steady');
+    await using steady = await SoakClient.arrive(stage, 'steady');
     for (const [name, keys] of Object.entries(records.lastingTopics(stage.beatMs))) {
       await steady.until(`topic ${name}`, () => this.attempt('setup', () => records.createTopic(steady, name, keys)));
     }
@@ -62,7 +62,7 @@ export class Soak {
     this.endMs = this.startedMs + forMs;
     const visits = Object.entries(tasks).map(([name, [beats, chore]]) =>
       this.repeat(name, beats, async (turn) => {
-        await using visitor = await Visitor.arrive(stage, `${name}-${turn}`);
+        await using visitor = await SoakClient.arrive(stage, `${name}-${turn}`);
         await chore(visitor, turn);
       }),
     );
@@ -102,8 +102,8 @@ export class Soak {
   }
 
   /** One client keeps its connections, and its writes are timed. */
-  private writeSteadily(visitor: Visitor): Promise<void> {
-    const places = new Map<number, Place>();
+  private writeSteadily(visitor: SoakClient): Promise<void> {
+    const places = new Map<number, PartitionLocation>();
     return this.repeat('steady', 1 / steadyWritesPerBeat, async (turn) => {
       const partition = turn % nodeIds.length;
       const place = places.get(partition) ?? (await visitor.place('events', partition));
@@ -123,7 +123,7 @@ export class Soak {
   }
 
   private async sample(): Promise<void> {
-    await using visitor = await Visitor.arrive(this.stage, 'sampler');
+    await using visitor = await SoakClient.arrive(this.stage, 'sampler');
     const timesMs = this.writeTimesMs;
     this.writeTimesMs = [];
     if (timesMs.length === 0) throw new RetriableFailure('no write was acknowledged since the last sample');
@@ -138,7 +138,7 @@ export class Soak {
   }
 }
 
-async function topicSizes(visitor: Visitor): Promise<Record<string, number>> {
+async function topicSizes(visitor: SoakClient): Promise<Record<string, number>> {
   const { results } = await visitor.ask(lastingNode, apiKey.DescribeLogDirs, 4, { topics: null });
   const sizes: Record<string, number> = {};
   for (const { name, partitions } of results.flatMap(({ topics }) => topics)) {
@@ -148,7 +148,7 @@ async function topicSizes(visitor: Visitor): Promise<Record<string, number>> {
   return sizes;
 }
 
-async function counts(visitor: Visitor): Promise<Record<string, number>> {
+async function counts(visitor: SoakClient): Promise<Record<string, number>> {
   const found = { groups: 0, 'transactional ids': 0, producers: 0 };
   for (const node of nodeIds) {
     found.groups += (await visitor.ask(node, apiKey.ListGroups, 5, {})).groups.length;

@@ -1,7 +1,7 @@
 /** Evaluates a soak test: whether each series stayed stable, and whether the tasks succeeded. */
-import { show, spread } from '../../cli/millrace/bench/results/figures.ts';
+import { formatNumber, spread } from '../../cli/millrace/bench/results/figures.ts';
 import type { Timeline } from './soak.ts';
-import { keptBeats } from './stage.ts';
+import { keptBeats } from './soak-environment.ts';
 
 export interface Series {
   readonly name: string;
@@ -49,13 +49,13 @@ export function isLongEnough({ samples, beatMs }: Timeline): boolean {
 }
 
 /** Empty if all is well. Growth counts only in a run that is long enough. */
-export function complaintsOf(timeline: Timeline): string[] {
+export function problemsOf(timeline: Timeline): string[] {
   const growing = isLongEnough(timeline) ? seriesOf(timeline).filter(({ isStable }) => !isStable) : [];
   const failing = Object.entries(timeline.tallies).filter(([, { done, failed }]) => {
     return done === 0 || failed > 2 + maxFailedShare * (done + failed);
   });
   return [
-    ...growing.map(({ name, early, late }) => `${name} grows from ${show(early)} to ${show(late)}`),
+    ...growing.map(({ name, early, late }) => `${name} grows from ${formatNumber(early)} to ${formatNumber(late)}`),
     ...failing.map(([name, { done, failed, lastSetback }]) => {
       return `${name} failed ${failed} of ${done + failed} times, at last with: ${lastSetback}`;
     }),
@@ -64,7 +64,7 @@ export function complaintsOf(timeline: Timeline): string[] {
 
 export function verdictOf(timeline: Timeline): string {
   const allWell = isLongEnough(timeline) ? 'nothing grows' : 'the run was too short to judge growth';
-  return complaintsOf(timeline).join('; ') || allWell;
+  return problemsOf(timeline).join('; ') || allWell;
 }
 
 /** A human-readable summary of the series and tasks. */
@@ -75,7 +75,7 @@ export function summaryOf(timeline: Timeline): string {
   return [
     row('median', '2nd quarter', '4th quarter'),
     ...seriesOf(timeline).map(({ name, early, late, isStable }) =>
-      row(name, show(early), show(late), verdict(isStable)),
+      row(name, formatNumber(early), formatNumber(late), verdict(isStable)),
     ),
     '',
     row('chore', 'done', 'failed'),

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { type Broker, startBroker } from '../brokers.ts';
 import { compileLibrary } from '../compile.ts';
 import { batchOf } from '../load/batches.ts';
-import { longestBeatMs } from '../load/classic-members.ts';
+import { maxHeartbeatLatencyMs } from '../load/classic-members.ts';
 import { type FrameSet, produceFrames } from '../load/frames.ts';
-import { untilCoordinated } from '../load/group-client.ts';
+import { waitForCoordinators } from '../load/group-client.ts';
 import { type Round, runClient } from '../load/run-client.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
@@ -35,13 +35,13 @@ const sound = { connections: 4, threads: 2, inFlight: 5, rate: 250 };
 const stalling = { connections: 2, threads: 1, inFlight: 5, rate: 50 };
 const beatEveryMs = 100;
 
-const switchOf = (files: NodeFiles): string => join(files.directory, 'stall-switch');
+const stallSwitchPath = (files: NodeFiles): string => join(files.directory, 'stall-switch');
 
 function stallEnv(files: NodeFiles): Readonly<Record<string, string>> {
-  writeFileSync(switchOf(files), '0');
+  writeFileSync(stallSwitchPath(files), '0');
   return {
     LD_PRELOAD: compileLibrary('stall/stall.c'),
-    STALL_SWITCH: switchOf(files),
+    STALL_SWITCH: stallSwitchPath(files),
     STALL_DIRECTORY: files.logDirectories[1],
     STALL_MS: String(stallMs),
     STALL_EVERY_MS: String(everyMs),
@@ -72,7 +72,7 @@ async function stallRound({ broker, topics }: Side, round: number, options: Opti
   const [first, second] = topics;
   // Members never leave, so each round uses new groups.
   const groups = ['a', 'b', 'c', 'd'].map((letter) => `stall${round}-${letter}`);
-  await untilCoordinated(target.port, first[0], groups);
+  await waitForCoordinators(target.port, first[0], groups);
   const [soundFrames, stallingFrames] = [
     await framesOf(first, sound.connections, options),
     await framesOf(second, stalling.connections, options),
@@ -80,11 +80,11 @@ async function stallRound({ broker, topics }: Side, round: number, options: Opti
   const measure = (): Promise<[Round, Round]> =>
     Promise.all([run(broker, soundFrames, sound, options), run(broker, stallingFrames, stalling, options)]);
   const undisturbed = await measure();
-  writeFileSync(switchOf(files), '1');
+  writeFileSync(stallSwitchPath(files), '1');
   const both = measure();
-  const beats = await Promise.all(groups.map((group) => longestBeatMs(target.port, group, beatEveryMs, both)));
+  const beats = await Promise.all(groups.map((group) => maxHeartbeatLatencyMs(target.port, group, beatEveryMs, both)));
   const disturbed = await both;
-  writeFileSync(switchOf(files), '0');
+  writeFileSync(stallSwitchPath(files), '0');
   const stalledMs = disturbed[1].latencyUs.max / 1000;
   if (stalledMs < stallMs / 2) throw new Error(`nobody noticed that a directory stalls: ${stalledMs} ms at most`);
   return {

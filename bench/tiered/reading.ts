@@ -13,8 +13,8 @@ import { createTopic, fillTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
-import { ownRounds } from '../rounds.ts';
-import { bucketOf, type Stage, segmentBytes, shape, startStage } from './stage.ts';
+import { millraceOnlyRounds } from '../rounds.ts';
+import { bucketOf, segmentBytes, shape, startFixture, type TierFixture } from './tier-fixture.ts';
 
 const name = 'old';
 const partitionBytes = 1024 * 1024;
@@ -23,7 +23,7 @@ const totalBytes = 1024 * 1024 * 1024;
 
 export async function measureReading(options: Options, progress: Progress): Promise<Measured> {
   await using ends = new AsyncDisposableStack();
-  const stage = await startStage(options, ends);
+  const stage = await startFixture(options, ends);
   const { node, wire } = stage;
   const batch = await batchOf(shape, 0);
   // The client's requests are prebuilt, so segments must end on response boundaries.
@@ -41,7 +41,7 @@ export async function measureReading(options: Options, progress: Progress): Prom
   await untilOnlyTiered(wire, name, 0, endOffset);
   const logs = (await (await bucketOf(stage, ends)).list('', null)).objects.filter(({ key }) => key.endsWith('.log'));
   const frames = await fetchFrames({ topic, connections: 1, partitionBytes, batch, batches: batchCount });
-  const rounds = await ownRounds(options, progress, async (number) => {
+  const rounds = await millraceOnlyRounds(options, progress, async (number) => {
     const plainRate = await curlRate(stage, logs);
     const startMs = performance.now();
     await batchesBetween(wire, name, [((1 + number) * 1500 * batch.records) % endOffset, endOffset]).next();
@@ -68,7 +68,7 @@ export async function measureReading(options: Options, progress: Progress): Prom
   return { ...rounds, details: { shape: { ...shape, totalBytes, segmentBytes } } };
 }
 
-async function curlRate({ server, bucket }: Stage, objects: readonly { key: string; sizeBytes: number }[]) {
+async function curlRate({ server, bucket }: TierFixture, objects: readonly { key: string; sizeBytes: number }[]) {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = server.environment();
   const signing = ['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${id}:${secret}`];
   const urls = objects.flatMap(({ key }) => ['-o', '/dev/null', `${server.url}/${bucket}/${key}`]);

@@ -9,8 +9,8 @@ import { createTopic, deleteTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
-import { ownRounds } from '../rounds.ts';
-import { bucketOf, segmentBytes, shape, startStage } from './stage.ts';
+import { millraceOnlyRounds } from '../rounds.ts';
+import { bucketOf, segmentBytes, shape, startFixture } from './tier-fixture.ts';
 
 const partitions = 2;
 const connections = 4;
@@ -19,7 +19,7 @@ const maxBytes = 3e9;
 
 export async function measureUpload(options: Options, progress: Progress): Promise<Measured> {
   await using ends = new AsyncDisposableStack();
-  const stage = await startStage(options, ends);
+  const stage = await startFixture(options, ends);
   const { node, wire } = stage;
   const objects = await bucketOf(stage, ends);
   const batch = await batchOf(shape, 0);
@@ -37,7 +37,7 @@ export async function measureUpload(options: Options, progress: Progress): Promi
     return { rate: round.bytesSent / round.seconds / 1e6, tieredRate: tieredBytes / round.allSeconds / 1e6 };
   };
   await produce('warm-up', true);
-  const rounds = await ownRounds(options, progress, async (number) => {
+  const rounds = await millraceOnlyRounds(options, progress, async (number) => {
     const off = await produce(`off-${number}`, false);
     const on = await produce(`on-${number}`, true);
     return {

@@ -45,13 +45,13 @@ export const run: Command = async (parameters, streams) => {
   }
 };
 
-function texts(entries: readonly AclEntry[]): string {
+function entriesText(entries: readonly AclEntry[]): string {
   return entries.map((entry) => `\t${entryText(entry)}`).join('\n');
 }
 
 async function add(client: Client, all: ReadonlyMap<Resource, readonly AclEntry[]>, stdout: Writable): Promise<void> {
   for (const [resource, entries] of all) {
-    stdout.write(`Adding ACLs for resource \`${resourceText(resource)}\`: \n ${texts(entries)}\n\n`);
+    stdout.write(`Adding ACLs for resource \`${resourceText(resource)}\`: \n ${entriesText(entries)}\n\n`);
     const { patternType: resourcePatternType, ...named } = resource;
     const creations = entries.map((entry) => ({ ...named, resourcePatternType, ...entry }));
     const { results } = await client.call(apiKey.CreateAcls, { creations }, { controller: true });
@@ -83,7 +83,7 @@ async function remove(
     const request =
       entries.length === 0
         ? `Are you sure you want to delete all ACLs for ${filter}`
-        : `Are you sure you want to remove ACLs: \n ${texts(entries)}\n from ${filter}`;
+        : `Are you sure you want to remove ACLs: \n ${entriesText(entries)}\n from ${filter}`;
     if (!isForced) {
       streams.stdout.write(`${request}\n`);
       if (!(await isConfirmed(streams.stdin))) continue;
@@ -109,7 +109,7 @@ async function list(client: Client, options: ParsedOptions, stdout: Writable): P
   const show = (isShown: (entry: AclEntry) => boolean): void => {
     for (const [resource, entries] of found) {
       const shown = entries.filter(isShown);
-      if (shown.length > 0) stdout.write(`Current ACLs for resource \`${resource}\`:\n${texts(shown)}\n\n`);
+      if (shown.length > 0) stdout.write(`Current ACLs for resource \`${resource}\`:\n${entriesText(shown)}\n\n`);
     }
   };
   if (users.length === 0) show(() => true);

@@ -13,7 +13,7 @@ import { connectTo } from '../kit/connect.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 
 const program: OptionProgram = {
   summary: 'Show and change which metrics clients are asked to send.',
@@ -46,7 +46,7 @@ const configs = { interval: 'interval.ms', match: 'match', metrics: 'metrics' } 
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const action = checkOptions(options);
   const name = options.has('generate-name') ? randomUuid(new SystemRandom()) : options.value('name');
   const changes = readChanges(options);

@@ -11,7 +11,7 @@ import { CommandError } from '../kit/command-error.ts';
 import type { Servers } from '../kit/connect.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
 import { describeCluster } from '../kit/describe-cluster.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const connecting: readonly Argument[] = [
@@ -49,7 +49,7 @@ const program: Program<'cluster-id' | 'unregister' | 'unregister-controller' | '
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const { command, arguments: given } = parseProgram(program, parameters);
   const servers = serversOf(given);
   const isWithFenced = given.has('include-fenced-brokers');

@@ -24,7 +24,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     if (changes === null) await describe(client, task, options.has('all'), (text) => stdout.write(text));
     else {
       await alter(client, task, changes);
-      stdout.write(`${completed(task)}\n`);
+      stdout.write(`${completionText(task)}\n`);
     }
     return 0;
   } catch (error) {
@@ -49,7 +49,7 @@ async function describe(
   }
 }
 
-function completed({ entities: [{ type, name }] }: Task): string {
+function completionText({ entities: [{ type, name }] }: Task): string {
   if (name === '') return `Completed updating default config for ${type} in the cluster.`;
   return `Completed updating config for ${type.replace(/s$/, '')} ${name}.`;
 }

@@ -1,13 +1,13 @@
 /** `bin/kafka-console-consumer.sh`: prints the records of topics. */
 import type { Client } from '../../client/client.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { ReaderSettings } from '../../client/reader.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import type { Formatter } from './console-consumer/default-formatter.ts';
@@ -17,10 +17,10 @@ import { type ConsumerOptions, parseConsumerOptions } from './console-consumer/o
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const options = parseConsumerOptions(parameters, linesTo(stdout));
+  const options = parseConsumerOptions(parameters, linePrinter(stdout));
   const formatter = await formatterOf(options.formatter, options.formatterProperties);
   using stop = new CommandSignals();
-  const consumption = new Consumption(options, formatter, streams, stop.signal);
+  const consumption = new ConsoleConsumer(options, formatter, streams, stop.signal);
   try {
     await consumption.run();
   } finally {
@@ -34,7 +34,7 @@ export const run: Command = async (parameters, streams) => {
 const readWaitMs = 1000;
 const recordsAtOnce = 1000;
 
-class Consumption {
+class ConsoleConsumer {
   count = 0;
   private readonly options: ConsumerOptions;
   private readonly formatter: Formatter;
@@ -72,10 +72,10 @@ class Consumption {
     using output = new ByteOutput(this.streams.stdout);
     await using reader = client.reader(settings);
     while (this.count < maxMessages && !this.signal.aborted && !output.isClosed) {
-      const leftMs = this.endMs - performance.now();
-      if (leftMs <= 0) return;
+      const remainingMs = this.endMs - performance.now();
+      if (remainingMs <= 0) return;
       const maxRecords = Math.min(recordsAtOnce, maxMessages - this.count);
-      const reading = reader.read({ maxWaitMs: Math.min(leftMs, readWaitMs), maxRecords });
+      const reading = reader.read({ maxWaitMs: Math.min(remainingMs, readWaitMs), maxRecords });
       const records = await Promise.race([reading, this.stopped]);
       if (records === null || records.length === 0) continue;
       await this.print(records, output);
@@ -96,7 +96,7 @@ class Consumption {
   }
 
   /** Throws CommandError for a record that cannot be printed. */
-  private async print(records: readonly ReadRecord[], output: ByteOutput): Promise<void> {
+  private async print(records: readonly ConsumerRecord[], output: ByteOutput): Promise<void> {
     const parts: Uint8Array[] = [];
     for (const record of records) {
       this.count++;

@@ -5,14 +5,14 @@ import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { LineSplitter } from '../kit/line-splitter.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { recordOf } from './console-producer/line-reader.ts';
 import { parseProducerOptions } from './console-producer/options.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const options = parseProducerOptions(parameters, linesTo(stdout));
+  const options = parseProducerOptions(parameters, linePrinter(stdout));
   const { topic, bootstrap, format, isSync } = options;
   using stop = new CommandSignals();
   await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });
@@ -21,20 +21,20 @@ export const run: Command = async (parameters, streams) => {
   for await (const lines of linesOf(streams, stop.signal)) {
     for (const line of lines) {
       const record = recordOf(topic, line, ++lineNumber, format);
-      if (isSync) await producer.send(record).catch(failed);
-      else producer.send(record).catch((error) => stderr.write(`${notSent(record, error)}\n`));
+      if (isSync) await producer.send(record).catch(throwCommandError);
+      else producer.send(record).catch((error) => stderr.write(`${sendErrorText(record, error)}\n`));
     }
     await producer.room();
   }
   return stop.status;
 };
 
-function failed(error: unknown): never {
+function throwCommandError(error: unknown): never {
   throw new CommandError(thrownText(error));
 }
 
 /** Apache Kafka's command logs this error but still exits with status 0. */
-function notSent({ topic, key, value }: ProducerRecord, error: unknown): string {
+function sendErrorText({ topic, key, value }: ProducerRecord, error: unknown): string {
   const size = (part: ProducerRecord['value'] | undefined): string => (part == null ? 'null' : `${part.length} bytes`);
   return `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error: ${thrownText(error)}`;
 }

@@ -6,7 +6,7 @@ import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import type { Formatter } from './console-consumer/default-formatter.ts';
@@ -27,7 +27,7 @@ const readWaitMs = 200;
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
-  const options = parseShareConsumerOptions(parameters, linesTo(stdout));
+  const options = parseShareConsumerOptions(parameters, linePrinter(stdout));
   const formatter = await formatterOf(options.formatter, options.formatterProperties);
   using stop = new CommandSignals();
   const state: Run = { options, formatter, streams, signal: stop.signal, count: 0 };
@@ -54,10 +54,10 @@ async function consume(client: Client, state: Run): Promise<void> {
   const consumer = client.shareConsumer({ ...options.consumer, onLost: ({ message }) => stderr.write(`${message}\n`) });
   try {
     while (state.count < options.maxMessages && !signal.aborted && !output.isClosed) {
-      const leftMs = endMs - performance.now();
-      if (leftMs <= 0) return;
+      const remainingMs = endMs - performance.now();
+      if (remainingMs <= 0) return;
       const maxRecords = options.maxMessages - state.count;
-      const records = await consumer.read({ maxWaitMs: Math.min(leftMs, readWaitMs), maxRecords });
+      const records = await consumer.read({ maxWaitMs: Math.min(remainingMs, readWaitMs), maxRecords });
       if (records.length === 0) continue;
       await print(records, output, state);
       endMs = performance.now() + options.timeoutMs;

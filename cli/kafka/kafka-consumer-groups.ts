@@ -4,7 +4,7 @@ import { KafkaError, NoResponse } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
-import { type Output, outputTo } from '../kit/say.ts';
+import { type Output, outputTo } from '../kit/print-line.ts';
 import { deleteGroups, deleteOffsets } from './consumer-groups/delete.ts';
 import { describeGroups } from './consumer-groups/describe.ts';
 import { failureText, GroupCommandFailure } from './consumer-groups/failure.ts';

@@ -4,13 +4,13 @@ import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type ConsumerPerfOptions, parseConsumerPerfOptions } from './consumer-perf/options.ts';
 import { header, PerfReport } from './consumer-perf/progress.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const options = parseConsumerPerfOptions(parameters, say);
   if (!options.hidesHeader) say(header(options.isDetailed));
   using stop = new CommandSignals();

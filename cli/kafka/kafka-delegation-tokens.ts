@@ -11,7 +11,7 @@ import { requiredBootstrapServer, serversOf } from '../kit/connection-options.ts
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
-import { linesTo, type Say } from '../kit/say.ts';
+import { linePrinter, type PrintLine } from '../kit/print-line.ts';
 
 const program: OptionProgram = {
   summary:
@@ -71,7 +71,7 @@ const foreign: Readonly<Record<Action, readonly string[]>> = {
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const action = requireOneAction(options, actions, '--create, --renew, --expire or --describe');
   const missing = ['bootstrap-server', 'command-config', ...needed[action]].find((name) => !options.has(name));
   if (missing !== undefined) throw new OptionError(`Missing required argument "[${missing}]"`);
@@ -87,13 +87,13 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
 };
 
-const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, say: Say) => Promise<void>>> = {
+const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, say: PrintLine) => Promise<void>>> = {
   async create(client, options, say) {
     const renewers = principals(options, 'renewer-principal');
     const [owner] = principals(options, 'owner-principal');
     const lifetime = options.integer('max-life-time-period')!;
     say(
-      `Calling create token operation with renewers :${shown(options.values('renewer-principal'))} , max-life-time-period :${lifetime}`,
+      `Calling create token operation with renewers :${principalsText(options.values('renewer-principal'))} , max-life-time-period :${lifetime}`,
     );
     const request = {
       renewers,
@@ -129,7 +129,7 @@ const perform: Readonly<Record<Action, (client: Client, options: ParsedOptions, 
   async describe(client, options, say) {
     const owners = options.has('owner-principal') ? principals(options, 'owner-principal') : null;
     if (owners === null) say('Calling describe token operation for current user.');
-    else say(`Calling describe token operation for owners: ${shown(options.values('owner-principal'))}`);
+    else say(`Calling describe token operation for owners: ${principalsText(options.values('owner-principal'))}`);
     const { errorCode, tokens } = await client.call(apiKey.DescribeDelegationToken, { owners });
     throwIfError(errorCode, 'DescribeDelegationToken');
     showTokens(tokens, say, `Total number of tokens : ${tokens.length}`);
@@ -159,7 +159,7 @@ function hmacOf(options: ParsedOptions): Uint8Array {
   return bytes;
 }
 
-function shown(principals: readonly string[]): string {
+function principalsText(principals: readonly string[]): string {
   return `[${principals.join(', ')}]`;
 }
 
@@ -169,7 +169,7 @@ const columns = ['TOKENID', 'HMAC', 'OWNER', 'REQUESTER', 'RENEWERS', 'ISSUEDATE
 type ShownToken = Omit<DescribedDelegationToken, 'unknownTaggedFields'>;
 
 /** Prints `before` on its own line, then a table of the tokens with blank lines between the rows. */
-function showTokens(tokens: readonly ShownToken[], say: Say, before = ''): void {
+function showTokens(tokens: readonly ShownToken[], say: PrintLine, before = ''): void {
   const line = (cells: readonly string[]): string => cells.map((cell, index) => cell.padEnd(widths[index]!)).join(' ');
   say(`${before}\n${line(columns)}`);
   for (const token of tokens) {
@@ -179,7 +179,7 @@ function showTokens(tokens: readonly ShownToken[], say: Say, before = ''): void 
       toBase64(token.hmac),
       `${token.principalType}:${token.principalName}`,
       `${token.tokenRequesterPrincipalType}:${token.tokenRequesterPrincipalName}`,
-      shown(renewers),
+      principalsText(renewers),
       dateText(token.issueTimestamp),
       dateText(token.expiryTimestamp),
       dateText(token.maxTimestamp),

@@ -1,15 +1,15 @@
 /** `bin/kafka-delete-records.sh`: deletes the oldest records of partitions. */
 
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { PartitionOffset } from '../../client/delete-records.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { duplicatesOf } from '../kit/duplicates-of.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
 import { requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
-import { repeated } from '../kit/repeated.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const program: OptionProgram = {
@@ -51,7 +51,7 @@ function parseOffsets(text: string): PartitionOffset[] {
   const offsets = file.objects('partitions').map((each) => {
     return { topic: each.string('topic'), partition: each.integer('partition'), offset: each.long('offset') };
   });
-  const twice = repeated(offsets.map(partitionName));
+  const twice = duplicatesOf(offsets.map(partitionName));
   if (twice.length > 0)
     throw new CommandError(`Offset json file contains duplicate topic partitions: ${twice.join(',')}`);
   return offsets;

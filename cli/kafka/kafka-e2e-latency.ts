@@ -10,7 +10,7 @@ import { clientSettings, connectTo } from '../kit/connect.ts';
 import { doubleText } from '../kit/double-text.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { Latencies } from '../kit/latencies.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
 
 const readTimeoutMs = 60_000;
@@ -18,7 +18,7 @@ const readTimeoutMs = 60_000;
 const shownEvery = 1000;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const options = parseLatencyOptions(parameters, say);
   const { bootstrap, topic, properties, acks } = options;
   await using client = await connectTo({ bootstrap }, undefined, { ...clientSettings(properties), stderr });

@@ -4,7 +4,7 @@ import { type Argument, type Arguments, type Parsed, type Program, parseProgram 
 import type { Command } from '../kit/command.ts';
 import { CommandError, UsageError } from '../kit/command-error.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { featureDependencies, parseFeatureLevel, versionMapping } from '../kit/storage/feature-levels.ts';
 import { withClient } from '../kit/with-client.ts';
 import { featureLines } from './features/describe-features.ts';
@@ -68,7 +68,7 @@ const program: Program<Name> = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const { command, arguments: given } = parse(parameters);
   if (command === 'version-mapping') {
     versionMapping(given.value('release-version')).forEach(say);
@@ -80,7 +80,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
   const servers = serversOf(given);
   if (servers.bootstrap === undefined && servers.bootstrapControllers === undefined) {
-    throw wrongLine('You must specify either --bootstrap-controller or --bootstrap-server.');
+    throw commandLineError('You must specify either --bootstrap-controller or --bootstrap-server.');
   }
   const node = command === 'describe' ? nodeId(given) : undefined;
   await withClient(servers, given.value('command-config'), { stderr }, async (client) => {
@@ -111,18 +111,19 @@ function parse(parameters: readonly string[]): Parsed<Name> {
     return parseProgram(program, parameters);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    throw wrongLine(error.message.replace(/^kafka-features: error: /, ''));
+    throw commandLineError(error.message.replace(/^kafka-features: error: /, ''));
   }
 }
 
-function wrongLine(why: string): CommandError {
+function commandLineError(why: string): CommandError {
   return new CommandError(`Command line error: ${why}. Type --help for help.`);
 }
 
 function nodeId(given: Arguments): number | undefined {
   const text = given.value('node-id');
   if (text === undefined) return undefined;
-  if (!/^[+-]?\d{1,10}$/.test(text)) throw wrongLine(`argument --node-id: could not convert '${text}' to Integer`);
+  if (!/^[+-]?\d{1,10}$/.test(text))
+    throw commandLineError(`argument --node-id: could not convert '${text}' to Integer`);
   if (Number(text) < 0) throw new CommandError(`Invalid node id ${text}: must be non-negative.`);
   return Number(text);
 }

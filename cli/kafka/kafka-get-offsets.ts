@@ -1,10 +1,10 @@
 /** `bin/kafka-get-offsets.sh`: looks up partition offsets by position or timestamp. */
 
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { throwIfError } from '../../client/errors.ts';
-import type { OffsetRequest, Place } from '../../client/list-offsets.ts';
+import type { OffsetRequest, OffsetSpec } from '../../client/list-offsets.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
@@ -15,7 +15,7 @@ import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts
 import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
 
 /** The numbers are the special timestamps of ListOffsets. */
-const places: Readonly<Record<string, Place>> = {
+const places: Readonly<Record<string, OffsetSpec>> = {
   '-1': 'latest',
   '-2': 'earliest',
   '-3': 'max-timestamp',
@@ -76,7 +76,7 @@ async function printOffsets(options: ParsedOptions, { stdout, stderr }: Streams)
   stdout.write(lines.join(''));
 }
 
-function parseTime(text: string): Place {
+function parseTime(text: string): OffsetSpec {
   const named = places[text] ?? placeNames.find(([, name]) => name === text)?.[1];
   if (named !== undefined) return named;
   const timestampMs = Number(text);
@@ -90,7 +90,7 @@ async function choosePartitions(
   client: Client,
   filter: PartitionFilter,
   skipsInternal: boolean,
-  at: Place,
+  at: OffsetSpec,
 ): Promise<OffsetRequest[]> {
   const response = await client.call(apiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
   throwIfError(response.errorCode, 'Metadata');

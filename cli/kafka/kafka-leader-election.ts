@@ -1,17 +1,17 @@
 /** `bin/kafka-leader-election.sh`: elects leaders of partitions. */
 
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { type ElectionType, electionTypes, electLeaders } from '../../client/elect-leaders.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { duplicatesOf } from '../kit/duplicates-of.ts';
 import { exceptionText } from '../kit/exception-text.ts';
 import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
-import { repeated } from '../kit/repeated.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const program: OptionProgram = {
@@ -86,7 +86,7 @@ function readPartitions(given: ParsedOptions): readonly TopicPartition[] | null 
   const partitions = file.objects('partitions').map((each) => {
     return { topic: each.string('topic'), partition: each.integer('partition') };
   });
-  const twice = repeated(partitions.map(partitionName));
+  const twice = duplicatesOf(partitions.map(partitionName));
   if (twice.length === 0) return partitions;
   throw new CommandError(`Replica election data contains duplicate partitions: [${twice.join(', ')}]`);
 }

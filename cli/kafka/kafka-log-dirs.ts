@@ -57,9 +57,11 @@ async function describe(client: Client, broker: number, topics: ReadonlySet<stri
   const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node: broker });
   throwIfError(response.errorCode, `log directories of broker ${broker}`);
   const logDirs = response.results.map(({ logDir, errorCode, topics: found }) => {
-    const chosen = found.filter(({ name }) => topics.size === 0 || topics.has(name)).sort(by(({ name }) => name));
+    const chosen = found
+      .filter(({ name }) => topics.size === 0 || topics.has(name))
+      .sort(compareBy(({ name }) => name));
     const partitions = chosen.flatMap(({ name, partitions: own }) =>
-      own.sort(by(({ partitionIndex }) => partitionIndex)).map((each) => ({
+      own.sort(compareBy(({ partitionIndex }) => partitionIndex)).map((each) => ({
         partition: `${name}-${each.partitionIndex}`,
         size: Number(each.partitionSize),
         offsetLag: Number(each.offsetLag),
@@ -71,6 +73,6 @@ async function describe(client: Client, broker: number, topics: ReadonlySet<stri
   return { broker, logDirs };
 }
 
-function by<Item>(key: (item: Item) => string | number) {
+function compareBy<Item>(key: (item: Item) => string | number) {
   return (a: Item, b: Item): number => (key(a) < key(b) ? -1 : 1);
 }

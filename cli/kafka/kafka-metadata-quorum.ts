@@ -4,8 +4,8 @@ import { addController, removeController } from '../kit/change-voters.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { bootstrapServer, serversOf } from '../kit/connection-options.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { readPropertiesFile } from '../kit/properties-file.ts';
-import { linesTo } from '../kit/say.ts';
 import { withClient } from '../kit/with-client.ts';
 import { replicationText, statusText } from './metadata-quorum/describe-quorum.ts';
 
@@ -53,7 +53,7 @@ const program: Program<'describe' | 'add-controller' | 'remove-controller'> = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const { command, arguments: given } = parseProgram(program, parameters);
   if (command === 'describe') checkDescribe(given);
   const config = given.value('command-config');

@@ -8,8 +8,8 @@ import { imageTree } from './metadata-shell/image-tree.ts';
 import { runInteractive } from './metadata-shell/interactive.ts';
 import { directory, file, type MetadataDirectory } from './metadata-shell/metadata-node.ts';
 import { metadataSources } from './metadata-shell/metadata-sources.ts';
-import { olderPaths } from './metadata-shell/older-tree.ts';
-import { type ReadMetadata, readMetadata } from './metadata-shell/read-metadata.ts';
+import { legacyPaths } from './metadata-shell/older-tree.ts';
+import { type LoadedMetadata, readMetadata } from './metadata-shell/read-metadata.ts';
 import { runShellCommand } from './metadata-shell/shell-commands.ts';
 
 const options: readonly Argument[] = [
@@ -52,7 +52,7 @@ export const run: Command = async (parameters, streams) => {
   return 0;
 };
 
-function rootOf(metadata: ReadMetadata): MetadataDirectory {
+function rootOf(metadata: LoadedMetadata): MetadataDirectory {
   const local = () => directory({ version: () => file(kafkaVersion), commitId: () => file('unknown') });
-  return directory({ image: () => imageTree(metadata), local }, olderPaths(metadata));
+  return directory({ image: () => imageTree(metadata), local }, legacyPaths(metadata));
 }

@@ -4,13 +4,13 @@ import type { Producer } from '../../client/producer.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type PerfOptions, parsePerfOptions } from './producer-perf/options.ts';
 import { Report } from './producer-perf/report.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const options = parsePerfOptions(parameters, say);
   const { bootstrap, warmupCount, intervalMs } = options;
   using stop = new CommandSignals();

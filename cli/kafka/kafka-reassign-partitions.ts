@@ -1,5 +1,5 @@
 /** `bin/kafka-reassign-partitions.sh`: moves partitions to other brokers or log directories. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { listReassignments } from '../../client/reassignments.ts';
 import type { Command } from '../kit/command.ts';

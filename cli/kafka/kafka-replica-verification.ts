@@ -1,6 +1,6 @@
 /** `bin/kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */
 import type { Client } from '../../client/client.ts';
-import type { Place } from '../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../client/list-offsets.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
@@ -59,12 +59,12 @@ async function chosenPartitions(client: Client, options: ParsedOptions): Promise
       return { topic: name!, topicId, partition, replicas };
     }),
   );
-  const at = placeOf(options.integer('time') ?? -1);
+  const at = offsetSpecOf(options.integer('time') ?? -1);
   const offsets = await client.admin.offsets(places.map(({ topic, partition }) => ({ topic, partition, at })));
   return places.map((place, index) => new PartitionReplicas({ ...place, offset: Math.max(0, offsets[index]!.offset) }));
 }
 
-function placeOf(time: number): Place {
+function offsetSpecOf(time: number): OffsetSpec {
   if (time === -1) return 'latest';
   return time === -2 ? 'earliest' : { timestampMs: time };
 }

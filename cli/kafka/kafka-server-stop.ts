@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import type { Command } from '../kit/command.ts';
 import { UsageError } from '../kit/command-error.ts';
-import type { Wanted } from '../kit/server/running-nodes.ts';
+import type { NodeFilter } from '../kit/server/running-nodes.ts';
 import { stopNodes } from '../kit/server/stop-nodes.ts';
 
 const usage = 'usage: kafka-server-stop.sh [--node-id ID] [--process-role broker|controller]';
@@ -12,7 +12,7 @@ export const run: Command = async (parameters) => {
   return 0;
 };
 
-function readArguments(args: readonly string[]): Wanted {
+function readArguments(args: readonly string[]): NodeFilter {
   try {
     const options = { 'node-id': { type: 'string' }, 'process-role': { type: 'string' } } as const;
     const { values } = parseArgs({ args: [...args], options });

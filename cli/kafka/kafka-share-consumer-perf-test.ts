@@ -4,7 +4,7 @@ import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { dateText } from './consumer-perf/date-text.ts';
 import { decimal, megabyte, metricsTable } from './consumer-perf/progress.ts';
@@ -29,7 +29,7 @@ const header = 'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, dat
 const readWaitMs = 100;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const options = parseSharePerfOptions(parameters, say);
   if (!options.hidesHeader) say(header);
   using stop = new CommandSignals();

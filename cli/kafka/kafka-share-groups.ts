@@ -5,7 +5,7 @@ import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { type Output, outputTo } from '../kit/say.ts';
+import { type Output, outputTo } from '../kit/print-line.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
 import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';

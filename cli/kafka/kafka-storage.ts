@@ -2,8 +2,8 @@
 import { SystemRandom } from '#engine/io/random.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import type { Command } from '../kit/command.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { readBrokerConfig } from '../kit/properties-file.ts';
-import { linesTo } from '../kit/say.ts';
 import { parseStorageArguments } from '../kit/storage/arguments.ts';
 import { featureDependencies, parseFeatureLevel, versionMapping } from '../kit/storage/feature-levels.ts';
 import { format } from '../kit/storage/format.ts';
@@ -11,7 +11,7 @@ import { planFormat } from '../kit/storage/format-plan.ts';
 import { storageInfo } from './storage/info.ts';
 
 export const run: Command = async (parameters, { stdout }) => {
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const args = parseStorageArguments(parameters);
   switch (args.command) {
     case 'random-uuid':

@@ -5,7 +5,7 @@ import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
 import { describe } from './topics/describe.ts';
 import { matchingTopics } from './topics/matching-topics.ts';
@@ -13,7 +13,7 @@ import { checkOptions, program } from './topics/options.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
-  const say = linesTo(stdout);
+  const say = linePrinter(stdout);
   const action = checkOptions(options);
   if (options.has('delete-config')) {
     stderr.write('--delete-config has no effect since Kafka 4.0: use kafka-configs.sh --alter --delete-config.\n');

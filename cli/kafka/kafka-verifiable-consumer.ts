@@ -1,6 +1,6 @@
 /** `bin/kafka-verifiable-consumer.sh`: consumes a topic as a group member and prints every event as JSON. */
-import { partitionName } from '../../client/ask-leaders.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import { partitionName } from '../../client/call-leaders.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
@@ -8,7 +8,7 @@ import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { clientSettings, connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
@@ -41,7 +41,7 @@ const program: VerifiableProgram = {
 type EmitEvent = ReturnType<typeof eventWriter>;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const given = parseVerifiable(program, parameters, linesTo(stdout));
+  const given = parseVerifiable(program, parameters, linePrinter(stdout));
   const tell = eventWriter(stdout);
   const properties = consumerProperties(given);
   using stop = new CommandSignals();
@@ -100,7 +100,7 @@ async function consume(
     const records = await reader.read({ maxWaitMs: readWaitMs, maxRecords: Math.min(500, max - count) });
     if (records.length === 0) continue;
     count += records.length;
-    if (given.has('verbose')) for (const record of records) tell('record_data', shown(record));
+    if (given.has('verbose')) for (const record of records) tell('record_data', recordFields(record));
     const partitions = [...Map.groupBy(records, partitionName).values()].map((own) => {
       const { topic, partition, offset: minOffset } = own[0]!;
       return { topic, partition, count: own.length, minOffset, maxOffset: own.at(-1)!.offset };
@@ -126,7 +126,7 @@ async function commit(
 
 const text = new TextDecoder();
 
-function shown({ key, value, topic, partition, offset }: ReadRecord): object {
+function recordFields({ key, value, topic, partition, offset }: ConsumerRecord): object {
   const decode = (bytes: Uint8Array | null): string | null => (bytes === null ? null : text.decode(bytes));
   return { key: decode(key), value: decode(value), topic, partition, offset };
 }

@@ -8,7 +8,7 @@ import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
 import { clientSettings, connectTo } from '../kit/connect.ts';
 import { exceptionClass } from '../kit/exception-text.ts';
-import { linesTo } from '../kit/say.ts';
+import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
@@ -29,7 +29,7 @@ const program: VerifiableProgram = {
 };
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
-  const given = parseVerifiable(program, parameters, linesTo(stdout));
+  const given = parseVerifiable(program, parameters, linePrinter(stdout));
   const { properties } = given;
   properties.set('acks', String(given.integer('acks') ?? -1));
   const tell = eventWriter(stdout);

@@ -133,7 +133,7 @@ export function parseArguments(
   }
   let parsed: ReturnType<typeof parseArgs>;
   try {
-    const args = withNegativeNumbers(known, withNames(known, parameters));
+    const args = withNegativeNumbers(known, expandMultiValues(known, parameters));
     parsed = parseArgs({ args, options, strict: true, allowPositionals: positional !== undefined });
   } catch (error) {
     throw refuse((error as Error).message);
@@ -152,7 +152,7 @@ export function parseArguments(
 }
 
 /** Repeats the name of a `takesMany` argument before each of its values. */
-function withNames(known: readonly Argument[], parameters: readonly string[]): string[] {
+function expandMultiValues(known: readonly Argument[], parameters: readonly string[]): string[] {
   const named: string[] = [];
   let current: Argument | undefined;
   for (const word of parameters) {

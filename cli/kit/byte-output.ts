@@ -5,7 +5,7 @@ export class ByteOutput implements Disposable {
   /** Set once the pipe is closed. */
   isClosed = false;
   private readonly stream: Writable;
-  private readonly failed = (error: NodeJS.ErrnoException): void => {
+  private readonly onError = (error: NodeJS.ErrnoException): void => {
     if (error.code !== 'EPIPE') throw error;
     this.isClosed = true;
   };
@@ -13,7 +13,7 @@ export class ByteOutput implements Disposable {
   constructor(stream: Writable) {
     this.stream = stream;
     // This listener keeps run-command.ts from exiting the process.
-    stream.on('error', this.failed);
+    stream.on('error', this.onError);
   }
 
   /** Resolves when the bytes are written or the pipe is closed. */
@@ -27,6 +27,6 @@ export class ByteOutput implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    if (!this.isClosed) this.stream.off('error', this.failed);
+    if (!this.isClosed) this.stream.off('error', this.onError);
   }
 }

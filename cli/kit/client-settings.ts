@@ -1,7 +1,7 @@
 /** Translates Apache Kafka's producer and consumer properties into settings for `client/`. */
 import type { compressionCodec } from '#engine/base/codec.ts';
 import type { AssignorName } from '../../client/assignors.ts';
-import type { Place } from '../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../client/list-offsets.ts';
 import type { ProducerSettings } from '../../client/producer.ts';
 import type { ReaderSettings } from '../../client/reader.ts';
 import type { ShareConsumerSettings } from '../../client/share/consumer.ts';
@@ -23,10 +23,10 @@ const codecs: Readonly<Record<string, keyof typeof compressionCodec>> = {
   zstd: 'zstd',
 };
 
-type Given<Settings> = { -readonly [Key in keyof Settings]?: Settings[Key] | undefined };
+type OptionalSettings<Settings> = { -readonly [Key in keyof Settings]?: Settings[Key] | undefined };
 
 /** Drops undefined settings, so that their defaults apply. */
-function givenOnly<Settings extends object>(settings: Given<Settings>): Settings {
+function omitUndefined<Settings extends object>(settings: OptionalSettings<Settings>): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)) as Settings;
 }
 
@@ -42,7 +42,7 @@ export function producerSettings(properties: PropertyValues): ProducerSettings {
     throw new CommandError('transactional.id: this command does not support transactions');
   }
   const compression = choiceProperty(properties, 'compression.type', codecs);
-  const settings = givenOnly<ProducerSettings>({
+  const settings = omitUndefined<ProducerSettings>({
     acks: choiceProperty(properties, 'acks', acks),
     compression,
     compressionLevel: integerProperty(properties, `compression.${compression}.level`, 'INT', -131_072),
@@ -78,14 +78,14 @@ function assignorsOf(properties: PropertyValues): readonly AssignorName[] | unde
   });
 }
 
-const resets: ReadonlyMap<string, Place | null> = new Map([
+const resets: ReadonlyMap<string, OffsetSpec | null> = new Map([
   ['latest', 'latest'],
   ['earliest', 'earliest'],
   ['none', null],
 ] as const);
 
 /** Where to start without a committed offset; null for `none`. Throws CommandError. */
-function offsetReset(properties: PropertyValues): Place | null | undefined {
+function offsetReset(properties: PropertyValues): OffsetSpec | null | undefined {
   const text = properties.get('auto.offset.reset')?.trim().toLowerCase();
   const duration = /^by_duration:(.*)$/.exec(text ?? '')?.[1];
   if (duration !== undefined) return { timestampMs: Date.now() - durationMs(duration.toUpperCase()) };
@@ -95,7 +95,7 @@ function offsetReset(properties: PropertyValues): Place | null | undefined {
 /** The reader settings other than topics, partitions and group. Throws CommandError. */
 export function readerSettings(properties: PropertyValues): ReaderSettings {
   const reset = offsetReset(properties);
-  return givenOnly<ReaderSettings>({
+  return omitUndefined<ReaderSettings>({
     isolation: choiceProperty(properties, 'isolation.level', isolations),
     from: reset ?? undefined,
     outOfRange: reset,
@@ -135,7 +135,7 @@ export function shareSettings(properties: PropertyValues, group: string, topic: 
   if (group.trim() === '') throw new CommandError('You must provide a valid group.id in the consumer configuration.');
   const refused = notOfShareGroups.filter((key) => properties.has(key));
   if (refused.length > 0) throw new CommandError(`${refused.join(', ')} cannot be set when using a share group.`);
-  return givenOnly<ShareConsumerSettings>({
+  return omitUndefined<ShareConsumerSettings>({
     group,
     topics: [topic],
     maxRecords: integerProperty(properties, 'max.poll.records', 'INT', 1),

@@ -2,7 +2,7 @@
 export function doubleText(value: number): string {
   if (!Number.isFinite(value)) return String(value);
   if (value === 0) return Object.is(value, -0) ? '-0.0' : '0.0';
-  return written(value, value.toExponential());
+  return formatLikeJava(value, value.toExponential());
 }
 
 /** The same for a float, which has fewer digits. */
@@ -10,10 +10,10 @@ export function floatText(value: number): string {
   if (!Number.isFinite(value) || value === 0) return doubleText(value);
   let digits = 0;
   while (digits < 8 && Math.fround(Number(value.toExponential(digits))) !== value) digits++;
-  return written(value, value.toExponential(digits));
+  return formatLikeJava(value, value.toExponential(digits));
 }
 
-function written(value: number, exponential: string): string {
+function formatLikeJava(value: number, exponential: string): string {
   const size = Math.abs(value);
   if (size >= 1e-3 && size < 1e7) return withPoint(String(Number(exponential)));
   const [digits = '', exponent = ''] = exponential.split('e');

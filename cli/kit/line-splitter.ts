@@ -13,13 +13,13 @@ const carriageReturn = 13;
 export class LineSplitter {
   private parts: string[] = [];
   private length = 0;
-  private isAfterReturn = false;
+  private isAfterCr = false;
 
   /** The lines that end in this chunk. Throws CommandError for a line that is too long. */
   push(chunk: Buffer): string[] {
     const lines: string[] = [];
-    let start = this.isAfterReturn && chunk[0] === lineFeed ? 1 : 0;
-    if (chunk.length > 0) this.isAfterReturn = false;
+    let start = this.isAfterCr && chunk[0] === lineFeed ? 1 : 0;
+    if (chunk.length > 0) this.isAfterCr = false;
     let nextReturn = chunk.indexOf(carriageReturn, start);
     for (;;) {
       const feed = chunk.indexOf(lineFeed, start);
@@ -31,7 +31,7 @@ export class LineSplitter {
       lines.push(this.take());
       start = end + 1;
       if (!isReturn) continue;
-      if (start === chunk.length) this.isAfterReturn = true;
+      if (start === chunk.length) this.isAfterCr = true;
       else if (chunk[start] === lineFeed) start++;
     }
     this.add(chunk, start, chunk.length);

@@ -9,7 +9,7 @@ import { CommandError } from './command-error.ts';
  * CommandError.
  */
 export function topicPattern(text: string): NamePattern {
-  return wholeNames(text, (reason) => reason);
+  return fullMatchPattern(text, (reason) => reason);
 }
 
 /** Compiles comma-separated regular expressions, each matching a whole name. Throws CommandError. */
@@ -19,22 +19,22 @@ export function namePattern(text: string): NamePattern {
     .replaceAll(',', '|')
     .replaceAll(' ', '')
     .replace(/^["']+|["']+$/g, '');
-  return wholeNames(alternatives, () => `${alternatives} is an invalid regex.`);
+  return fullMatchPattern(alternatives, () => `${alternatives} is an invalid regex.`);
 }
 
 /** @param errorOf builds the message for an invalid expression. */
-function wholeNames(expression: string, errorOf: (reason: string) => string): NamePattern {
-  const pattern = orRefuse(() => new JavaPattern(expression), errorOf);
+function fullMatchPattern(expression: string, errorOf: (reason: string) => string): NamePattern {
+  const pattern = wrapErrors(() => new JavaPattern(expression), errorOf);
   return {
     test: (name) =>
-      orRefuse(
+      wrapErrors(
         () => pattern.matches(name),
         () => `${expression} takes too long to match ${name}`,
       ),
   };
 }
 
-function orRefuse<T>(compute: () => T, errorOf: (reason: string) => string): T {
+function wrapErrors<T>(compute: () => T, errorOf: (reason: string) => string): T {
   try {
     return compute();
   } catch (error) {

@@ -2,7 +2,7 @@ import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { batchCodec, magicV2 } from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
-import { type OldRecord, readOldRecords } from '#engine/protocol/records/upgrade-old-batch.ts';
+import { type LegacyRecord, readLegacyRecords } from '#engine/protocol/records/upgrade-legacy-batch.ts';
 import { compression } from '../../native-bindings/compression.ts';
 import type { StoredBatch } from './stored-batches.ts';
 
@@ -22,15 +22,15 @@ export function openRecords(bytes: Uint8Array): RecordCursor {
 }
 
 /** The records of a batch of magic 0 or 1. Throws CompressionError. */
-export function openOldRecords(bytes: Uint8Array): OldRecord[] {
-  return readOldRecords(bytes, 0, compression, inflatedBytes);
+export function openLegacyRecords(bytes: Uint8Array): LegacyRecord[] {
+  return readLegacyRecords(bytes, 0, compression, inflatedBytes);
 }
 
 /** Returns -1 for an empty batch. Throws CompressionError. */
-export function greatestTimestamp({ magic }: StoredBatch, bytes: Uint8Array): number {
+export function maxRecordTimestamp({ magic }: StoredBatch, bytes: Uint8Array): number {
   let greatest = -1;
   if (magic < magicV2) {
-    for (const { timestampMs } of openOldRecords(bytes)) greatest = Math.max(greatest, timestampMs);
+    for (const { timestampMs } of openLegacyRecords(bytes)) greatest = Math.max(greatest, timestampMs);
     return greatest;
   }
   const cursor = openRecords(bytes);

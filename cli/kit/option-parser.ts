@@ -101,7 +101,8 @@ export function parseOptions(options: readonly Option[], parameters: readonly st
     const [, dashes, name, , inline] = /^(--?)([^=]*)(=(.*))?$/s.exec(word)!;
     const option = findOption(names, name);
     if (option !== undefined) take(option, name, inline);
-    else if (dashes === '-') for (const letter of letters(names, word.slice(1))) take(letter, letter.name, undefined);
+    else if (dashes === '-')
+      for (const letter of shortOptions(names, word.slice(1))) take(letter, letter.name, undefined);
     else throw new OptionError(`${name} is not a recognized option`);
   }
   return new ParsedOptions(given, words, order);
@@ -123,7 +124,7 @@ function findOption(names: ReadonlyMap<string, Option>, name: string): Option | 
 }
 
 /** Resolves combined single-letter options, such as `-ab`. */
-function letters(names: ReadonlyMap<string, Option>, text: string): Option[] {
+function shortOptions(names: ReadonlyMap<string, Option>, text: string): Option[] {
   return [...text].map((letter) => {
     const option = names.get(letter);
     if (option === undefined) throw new OptionError(`${letter} is not a recognized option`);

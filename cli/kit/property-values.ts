@@ -6,7 +6,7 @@ export type PropertyValues = ReadonlyMap<string, string>;
 
 const maxOf = { INT: 2 ** 31 - 1, LONG: Number.MAX_SAFE_INTEGER } as const;
 
-function refuse(key: string, text: string, why: string): CommandError {
+function invalidValueError(key: string, text: string, why: string): CommandError {
   return new CommandError(`Invalid value ${text} for configuration ${key}: ${why}`);
 }
 
@@ -21,9 +21,9 @@ export function integerProperty(
   if (text === undefined) return undefined;
   const value = Number(text);
   if (!/^\s*[+-]?\d+\s*$/.test(text) || Math.abs(value) > maxOf[type]) {
-    throw refuse(key, text, `Not a number of type ${type}`);
+    throw invalidValueError(key, text, `Not a number of type ${type}`);
   }
-  if (value < min) throw refuse(key, text.trim(), `Value must be at least ${min}`);
+  if (value < min) throw invalidValueError(key, text.trim(), `Value must be at least ${min}`);
   return value;
 }
 
@@ -38,7 +38,7 @@ export function choiceProperty<Choice>(
   const known = choices instanceof Map ? choices : new Map(Object.entries(choices));
   const choice = known.get(text.trim());
   if (choice !== undefined) return choice;
-  throw refuse(key, text, `String must be one of: ${[...known.keys()].join(', ')}`);
+  throw invalidValueError(key, text, `String must be one of: ${[...known.keys()].join(', ')}`);
 }
 
 /** Throws CommandError. */
@@ -46,7 +46,7 @@ export function booleanProperty(properties: PropertyValues, key: string): boolea
   const text = properties.get(key)?.trim().toLowerCase();
   if (text === undefined) return undefined;
   if (text === 'true' || text === 'false') return text === 'true';
-  throw refuse(key, properties.get(key)!, 'Expected value to be either true or false');
+  throw invalidValueError(key, properties.get(key)!, 'Expected value to be either true or false');
 }
 
 /** Reads `key=value` words; a value may be missing and may hold further `=`. */

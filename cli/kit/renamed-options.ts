@@ -7,7 +7,7 @@ export interface RenamedOption {
 }
 
 /** Throws OptionError if both names are given. The message lists them in argument order. */
-export function refuseBothNames(parsed: ParsedOptions, first: string, second: string): void {
+export function rejectBothNames(parsed: ParsedOptions, first: string, second: string): void {
   if (parsed.has(first) && parsed.has(second)) {
     throw new OptionError(`Options --${first} and --${second} cannot be specified together.`);
   }

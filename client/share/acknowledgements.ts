@@ -36,7 +36,7 @@ export class PendingAcknowledgements {
   hasRenewal = false;
 
   /** Renewals, messages and uncounted releases need a ShareAcknowledge request. */
-  get fitFetch(): boolean {
+  get canPiggyback(): boolean {
     return !this.hasRenewal && this.messages.size === 0 && this.uncounted.size === 0;
   }
 

@@ -18,7 +18,7 @@ export interface ShareConsumerSettings extends Partial<ShareFetchSettings> {
   readonly onLost?: ((error: Error) => void) | undefined;
 }
 
-interface Assigned extends SharedPartition {
+interface AssignedPartition extends SharedPartition {
   /** Null before the lookup and after an error. */
   leader: number | null;
   /** Whether a leader lookup or a backoff is in progress. */
@@ -27,7 +27,7 @@ interface Assigned extends SharedPartition {
   attempts: Attempts | null;
 }
 
-interface Arrived {
+interface CompletedFetch {
   readonly records: readonly LockedRecord[];
   readonly lock: RecordLock;
   taken: number;
@@ -60,16 +60,16 @@ export class ShareConsumer implements AsyncDisposable {
   private readonly member: ShareMember;
   private readonly owner: SessionOwner & { readonly settings: ShareFetchSettings };
   private readonly sessions = new Map<number, ShareSession>();
-  private partitions = new Map<string, Assigned>();
-  private readonly arrived = new Fifo<Arrived>();
-  private readonly waiting = new Set<() => void>();
+  private partitions = new Map<string, AssignedPartition>();
+  private readonly completedFetches = new Fifo<CompletedFetch>();
+  private readonly waiters = new Set<() => void>();
   private readCount = 0;
   private commitCount = 0;
   private turn = 0;
-  private isSendPlanned = false;
+  private isSendScheduled = false;
   /** The errors to throw from the next read and the next commit, respectively. */
   private failure: unknown = null;
-  private loss: unknown = null;
+  private acknowledgeError: unknown = null;
   private closing: Promise<void> | null = null;
 
   /** Throws RangeError for invalid settings. */
@@ -91,13 +91,13 @@ export class ShareConsumer implements AsyncDisposable {
       settings,
       requestTimeoutMs: cluster.settings.requestTimeoutMs,
       connect: async (node) => this.connections.to(await cluster.addressOf(node)),
-      hasWork: () => this.planSend(),
+      hasWork: () => this.scheduleSend(),
       received: (records, lock) => {
-        if (records.length > 0) this.arrived.push({ records, lock, taken: 0 });
+        if (records.length > 0) this.completedFetches.push({ records, lock, taken: 0 });
       },
-      refused: (partition, error) => void this.recover(partition as Assigned, error),
+      refused: (partition, error) => void this.recover(partition as AssignedPartition, error),
       lost: (error) => {
-        this.loss ??= error;
+        this.acknowledgeError ??= error;
         if (onLost !== undefined) queueMicrotask(() => onLost(error as Error));
       },
     };
@@ -118,11 +118,11 @@ export class ShareConsumer implements AsyncDisposable {
         const records = this.take(maxRecords);
         if (records.length > 0) return records;
         this.throwFailure();
-        const leftMs = endMs - monotonicMs();
-        if (leftMs <= 0 && !isFirst) break;
+        const remainingMs = endMs - monotonicMs();
+        if (remainingMs <= 0 && !isFirst) break;
         this.member.start();
         this.advance();
-        await this.change(leftMs);
+        await this.waitForChange(remainingMs);
       }
       return [];
     } finally {
@@ -140,11 +140,11 @@ export class ShareConsumer implements AsyncDisposable {
     this.commitCount++;
     try {
       this.advance();
-      await Promise.all(Array.from(this.sessions.values(), (session) => this.settle(session)));
+      await Promise.all(Array.from(this.sessions.values(), (session) => this.flushAcknowledgements(session)));
     } finally {
       this.commitCount--;
     }
-    this.throwLoss();
+    this.throwAcknowledgeError();
   }
 
   /**
@@ -162,17 +162,17 @@ export class ShareConsumer implements AsyncDisposable {
   }
 
   private async leave(): Promise<void> {
-    this.loss = null;
+    this.acknowledgeError = null;
     try {
       await Promise.all(Array.from(this.sessions.values(), (session) => session.close()));
     } finally {
       await Promise.all([this.member.close(), this.connections.close()]);
     }
-    this.throwLoss();
+    this.throwAcknowledgeError();
   }
 
   /** Unsent acknowledgements go out with the next request, so at most two requests are awaited. */
-  private async settle(session: ShareSession): Promise<void> {
+  private async flushAcknowledgements(session: ShareSession): Promise<void> {
     for (let requests = 0; requests < 2 && session.isUnsettled; requests++) {
       await (this.closing ?? session.request);
       this.advance();
@@ -185,37 +185,41 @@ export class ShareConsumer implements AsyncDisposable {
     if (failure !== null) throw failure;
   }
 
-  private throwLoss(): void {
-    const { loss } = this;
-    this.loss = null;
-    if (loss !== null) throw loss;
+  private throwAcknowledgeError(): void {
+    const { acknowledgeError } = this;
+    this.acknowledgeError = null;
+    if (acknowledgeError !== null) throw acknowledgeError;
   }
 
   private take(max: number): LockedRecord[] {
     const taken: LockedRecord[] = [];
-    for (let next = this.arrived.first; next !== undefined && taken.length < max; next = this.arrived.first) {
+    for (
+      let next = this.completedFetches.first;
+      next !== undefined && taken.length < max;
+      next = this.completedFetches.first
+    ) {
       const { records, lock } = next;
       if (!lock.isHeld()) next.taken = records.length;
       while (next.taken < records.length && taken.length < max) taken.push(records[next.taken++]!);
-      if (next.taken === records.length) this.arrived.shift();
+      if (next.taken === records.length) this.completedFetches.shift();
     }
     return taken;
   }
 
-  private change(waitMs: number): Promise<void> {
+  private waitForChange(waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
-        this.waiting.delete(wake);
+        this.waiters.delete(wake);
         resolve();
       };
       const timer = setTimeout(wake, Math.max(0, Math.min(waitMs, maxInt32)));
-      this.waiting.add(wake);
+      this.waiters.add(wake);
     });
   }
 
   private wake(): void {
-    for (const wake of [...this.waiting]) wake();
+    for (const wake of [...this.waiters]) wake();
   }
 
   private fail(error: unknown): void {
@@ -223,11 +227,11 @@ export class ShareConsumer implements AsyncDisposable {
     this.wake();
   }
 
-  private planSend(): void {
-    if (this.isSendPlanned) return;
-    this.isSendPlanned = true;
+  private scheduleSend(): void {
+    if (this.isSendScheduled) return;
+    this.isSendScheduled = true;
     setImmediate(() => {
-      this.isSendPlanned = false;
+      this.isSendScheduled = false;
       this.advance();
     });
   }
@@ -245,15 +249,15 @@ export class ShareConsumer implements AsyncDisposable {
   /** Gives each idle session its next request. */
   private advance(): void {
     if (this.closing !== null) return;
-    if (this.readCount > 0 && this.arrived.length === 0 && this.failure === null) this.fetch();
+    if (this.readCount > 0 && this.completedFetches.length === 0 && this.failure === null) this.fetch();
     for (const session of this.sessions.values()) {
-      if (session.request === null && session.hasUnsent) this.follow(session.acknowledge());
+      if (session.request === null && session.hasUnsent) this.trackRequest(session.acknowledge());
     }
   }
 
   /** With `record_limit`, leaders are fetched from one at a time, so that the limit is never exceeded. */
   private fetch(): void {
-    for (const each of this.partitions.values()) if (each.leader === null && !each.isBusy) void this.locate(each);
+    for (const each of this.partitions.values()) if (each.leader === null && !each.isBusy) void this.findLeader(each);
     const { acquireMode, fetchWaitMs } = this.owner.settings;
     const located = [...this.partitions.values()].filter(({ leader }) => leader !== null);
     const leaders = [...Map.groupBy(located, ({ leader }) => leader!)];
@@ -263,23 +267,23 @@ export class ShareConsumer implements AsyncDisposable {
       const session = this.sessions.get(node) ?? new ShareSession(node, this.owner);
       this.sessions.set(node, session);
       // A commit must not be delayed by a long-polling fetch.
-      const mustAcknowledge = session.hasUnsent && (this.commitCount > 0 || !session.fitsFetchOf(own));
+      const mustAcknowledge = session.hasUnsent && (this.commitCount > 0 || !session.canPiggybackOn(own));
       if (session.request !== null || mustAcknowledge) continue;
       this.turn++;
       const fetched = session.fetch(own, isInTurn ? Math.ceil(fetchWaitMs / leaders.length) : fetchWaitMs);
-      this.follow(fetched, own);
+      this.trackRequest(fetched, own);
     }
   }
 
-  private follow(request: Promise<void>, fetched: readonly Assigned[] = []): void {
+  private trackRequest(request: Promise<void>, fetched: readonly AssignedPartition[] = []): void {
     void request.then(() => {
       for (const each of fetched) if (each.leader !== null) each.attempts = null;
       this.wake();
-      if ([...this.sessions.values()].some(({ hasUnsent }) => hasUnsent)) this.planSend();
+      if ([...this.sessions.values()].some(({ hasUnsent }) => hasUnsent)) this.scheduleSend();
     });
   }
 
-  private async locate(partition: Assigned): Promise<void> {
+  private async findLeader(partition: AssignedPartition): Promise<void> {
     partition.isBusy = true;
     try {
       partition.leader = await this.cluster.leaderOf(partition);
@@ -291,7 +295,7 @@ export class ShareConsumer implements AsyncDisposable {
   }
 
   /** Backs off before retrying a partition. A deleted topic is not an error, because it will soon be unassigned. */
-  private async recover(partition: Assigned, error: unknown): Promise<void> {
+  private async recover(partition: AssignedPartition, error: unknown): Promise<void> {
     partition.leader = null;
     partition.isBusy = true;
     this.cluster.forgetTopic(partition.topic);

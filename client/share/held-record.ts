@@ -1,10 +1,10 @@
 import { errorCode } from '../../engine/protocol/errors.ts';
-import { partitionName } from '../ask-leaders.ts';
+import { partitionName } from '../call-leaders.ts';
 import { KafkaError } from '../errors.ts';
-import type { ReadRecord } from '../read-records.ts';
+import type { ConsumerRecord } from '../read-records.ts';
 import type { RecordLock } from './locked-records.ts';
 
-export type DeliveredRecord = ReadRecord & { readonly deliveryCount: number; readonly isSuspect: boolean };
+export type DeliveredRecord = ConsumerRecord & { readonly deliveryCount: number; readonly isSuspect: boolean };
 
 /** A record's outcome. The message is included in its dead letter, if any. */
 export type RecordOutcome = 'accept' | { readonly type: 'release' | 'reject'; readonly message: string };
@@ -56,7 +56,7 @@ export class HeldRecord {
   }
 
   /** To be called several times in each lock duration. */
-  keepLock(nowMs: number): void {
+  renewLockIfDue(nowMs: number): void {
     if (!this.isHeld(nowMs) || this.isRenewing || nowMs - this.lockedAtMs < this.lock.durationMs * renewAfter) return;
     this.isRenewing = true;
     const ageMs = nowMs - this.lockedAtMs;

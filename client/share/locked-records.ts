@@ -1,8 +1,8 @@
 /** The acquired records in one partition of a ShareFetch response. */
 import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
-import { partitionName } from '../ask-leaders.ts';
+import { partitionName } from '../call-leaders.ts';
 import type { TopicPartition } from '../cluster.ts';
-import { type NamedHeader, type ReadRecord, readRecords, type TimestampType } from '../read-records.ts';
+import { type ConsumerRecord, type NamedHeader, readRecords, type TimestampType } from '../read-records.ts';
 import type { AcknowledgeOptions, AcknowledgeType } from './acknowledgements.ts';
 
 /** The lock shared by a partition's records in one response. */
@@ -17,7 +17,7 @@ export interface RecordLock {
 }
 
 /** An acquired record, which no other member receives until it is released or its lock expires. */
-export class LockedRecord implements ReadRecord {
+export class LockedRecord implements ConsumerRecord {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -33,7 +33,7 @@ export class LockedRecord implements ReadRecord {
   /** Null once it is accepted, released or rejected. */
   private lock: RecordLock | null;
 
-  constructor(record: ReadRecord, deliveryCount: number, lock: RecordLock, isSuspect: boolean) {
+  constructor(record: ConsumerRecord, deliveryCount: number, lock: RecordLock, isSuspect: boolean) {
     this.topic = record.topic;
     this.partition = record.partition;
     this.offset = record.offset;
@@ -91,7 +91,7 @@ export function lockedRecords(
     })
     .sort((a, b) => a.first - b.first);
   if (ranges.length === 0) return [];
-  let records: readonly ReadRecord[];
+  let records: readonly ConsumerRecord[];
   try {
     records = bytes === null ? [] : readRecords(from, bytes, ranges[0]!.first, null).records;
   } catch (error) {

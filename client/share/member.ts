@@ -36,10 +36,10 @@ export class ShareMember {
   private readonly stop = new AbortController();
   private epoch = joinEpoch;
   /** After a failure, the subscription is resent, which makes the coordinator resend the assignment. */
-  private isInStep = false;
+  private isSubscriptionSynced = false;
   private hasPartitions = false;
   private mayBeMember = false;
-  private beats: Promise<void> | null = null;
+  private heartbeatLoop: Promise<void> | null = null;
 
   constructor(cluster: KnownCluster, group: string, topics: readonly string[], listener: MemberListener) {
     this.cluster = cluster;
@@ -50,8 +50,8 @@ export class ShareMember {
 
   /** Joins the group, unless that is done or under way. */
   start(): void {
-    this.beats ??= this.runHeartbeatLoop().catch((error: unknown) => {
-      this.beats = null;
+    this.heartbeatLoop ??= this.runHeartbeatLoop().catch((error: unknown) => {
+      this.heartbeatLoop = null;
       this.listener.failed(error);
     });
   }
@@ -59,7 +59,7 @@ export class ShareMember {
   /** Leaves the group. If the coordinator is unreachable, the session timeout removes the member. */
   async close(): Promise<void> {
     this.stop.abort();
-    await this.beats;
+    await this.heartbeatLoop;
     if (!this.mayBeMember || this.cluster.signal.aborted) return;
     try {
       await this.heartbeat(leaveEpoch, null);
@@ -77,12 +77,12 @@ export class ShareMember {
         const intervalMs = await this.heartbeatOnce();
         pauseMs = this.hasPartitions ? intervalMs : Math.min(intervalMs, shortPauseMs);
       } catch (error) {
-        this.isInStep = false;
-        this.cluster.forgetCoordinator('group', this.group);
+        this.isSubscriptionSynced = false;
+        this.cluster.invalidateCoordinator('group', this.group);
         if (!this.cluster.attempts().canRetry(error, true)) throw error;
         pauseMs = Math.min(retryBackoffMaxMs, shortPauseMs);
       }
-      shortPauseMs = this.isInStep && this.hasPartitions ? firstPauseMs : 2 * pauseMs || firstPauseMs;
+      shortPauseMs = this.isSubscriptionSynced && this.hasPartitions ? firstPauseMs : 2 * pauseMs || firstPauseMs;
       // The sleep rejects only on abort, which the loop checks.
       await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }
@@ -90,10 +90,10 @@ export class ShareMember {
 
   /** Sends a heartbeat, and returns the coordinator's heartbeat interval. */
   private async heartbeatOnce(): Promise<number> {
-    const response = await this.heartbeat(this.epoch, this.isInStep ? null : this.topics);
+    const response = await this.heartbeat(this.epoch, this.isSubscriptionSynced ? null : this.topics);
     if (rejoinErrors.has(response.errorCode) && this.epoch !== joinEpoch) {
       this.epoch = joinEpoch;
-      this.isInStep = false;
+      this.isSubscriptionSynced = false;
       this.assign([]);
       return 0;
     }
@@ -107,7 +107,7 @@ export class ShareMember {
       });
       this.assign((await Promise.all(named)).flat());
     }
-    this.isInStep = true;
+    this.isSubscriptionSynced = true;
     return response.heartbeatIntervalMs;
   }
 

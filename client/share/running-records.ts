@@ -59,7 +59,7 @@ export class RunningRecords {
   /** Starts no handler until the brokers have the pending acknowledgements. */
   pause(nowMs: number): void {
     this.pausedAtMs = nowMs;
-    this.keepLocks(nowMs);
+    this.renewLocks(nowMs);
     this.listener.changed();
   }
 
@@ -71,9 +71,9 @@ export class RunningRecords {
     for (let count = this.waiting.length; count > 0; count--) setImmediate(this.startNext);
   }
 
-  keepLocks(nowMs: number): void {
+  renewLocks(nowMs: number): void {
     for (const held of this.all) {
-      held.keepLock(nowMs);
+      held.renewLockIfDue(nowMs);
       if (held.wasReportedSlow || !hasRunFor(held, slowAfterLocks, nowMs)) continue;
       held.wasReportedSlow = true;
       this.listener.slow(held, nowMs - held.startedAtMs);

@@ -1,8 +1,8 @@
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
-import { partitionName } from '../ask-leaders.ts';
 import type { KnownBroker } from '../broker.ts';
+import { partitionName } from '../call-leaders.ts';
 import { KafkaError, throwIfError } from '../errors.ts';
 import { monotonicMs } from '../timers.ts';
 import { PendingAcknowledgements } from './acknowledgements.ts';
@@ -39,7 +39,7 @@ export interface SessionOwner {
   ended?(error: unknown): void;
 }
 
-interface Unsent {
+interface PartitionAcknowledgements {
   readonly partition: SharedPartition;
   readonly acknowledgements: PendingAcknowledgements;
 }
@@ -70,7 +70,7 @@ export class ShareSession {
   private generation = 0;
   /** The partitions in the broker's copy of the session. */
   private partitions = new Map<string, SharedPartition>();
-  private unsent = new Map<string, Unsent>();
+  private unsent = new Map<string, PartitionAcknowledgements>();
   private carriesAcknowledgements = false;
 
   constructor(node: number, owner: SessionOwner) {
@@ -91,9 +91,9 @@ export class ShareSession {
    * Whether the unsent acknowledgements can be piggybacked on a fetch of these partitions. A fetch with a renewal must
    * not request records.
    */
-  fitsFetchOf(partitions: readonly SharedPartition[]): boolean {
+  canPiggybackOn(partitions: readonly SharedPartition[]): boolean {
     const keys = new Set(partitions.map(sharedPartitionKey));
-    return [...this.unsent].every(([key, { acknowledgements }]) => keys.has(key) && acknowledgements.fitFetch);
+    return [...this.unsent].every(([key, { acknowledgements }]) => keys.has(key) && acknowledgements.canPiggyback);
   }
 
   /** Acquires records from these partitions, piggybacking the unsent acknowledgements. */
@@ -119,7 +119,7 @@ export class ShareSession {
 
   private run(
     fetched: readonly SharedPartition[],
-    exchange: (broker: KnownBroker, sent: Map<string, Unsent>) => Promise<void>,
+    exchange: (broker: KnownBroker, sent: Map<string, PartitionAcknowledgements>) => Promise<void>,
   ): Promise<void> {
     if (this.broker?.connection.isClosed === true) this.end();
     const sent = this.unsent;
@@ -157,8 +157,8 @@ export class ShareSession {
   /** The connection is closed too, because that makes the broker release the records at once. */
   private end(): void {
     for (const { partition, acknowledgements } of this.unsent.values()) {
-      this.owner.lost?.(sessionEnded(partition));
-      acknowledgements.settle(sessionEnded(partition));
+      this.owner.lost?.(sessionEndedError(partition));
+      acknowledgements.settle(sessionEndedError(partition));
     }
     void this.broker?.connection.close();
     this.broker = null;
@@ -173,7 +173,7 @@ export class ShareSession {
 
   private async fetchOn(
     broker: KnownBroker,
-    sent: ReadonlyMap<string, Unsent>,
+    sent: ReadonlyMap<string, PartitionAcknowledgements>,
     partitions: readonly SharedPartition[],
     { maxWaitMs, maxRecords }: { readonly maxWaitMs: number; readonly maxRecords: number },
   ): Promise<void> {
@@ -206,13 +206,13 @@ export class ShareSession {
         const key = sharedPartitionKey({ topicId, partition: data.partitionIndex });
         const partition = wanted.get(key);
         if (partition === undefined) continue;
-        this.noteOutcome(sent.get(key), data.acknowledgeErrorCode, data.acknowledgeErrorMessage);
-        this.take(partition, data, this.lockOf(partition, requestedAtMs, response.acquisitionLockTimeoutMs));
+        this.recordOutcome(sent.get(key), data.acknowledgeErrorCode, data.acknowledgeErrorMessage);
+        this.onPartitionData(partition, data, this.lockOf(partition, requestedAtMs, response.acquisitionLockTimeoutMs));
       }
     }
   }
 
-  private take(partition: SharedPartition, data: PartitionData, lock: RecordLock): void {
+  private onPartitionData(partition: SharedPartition, data: PartitionData, lock: RecordLock): void {
     try {
       throwIfError(data.errorCode, `partition ${partitionName(partition)}`, data.errorMessage);
       this.owner.received(lockedRecords(partition, data, lock), lock);
@@ -221,7 +221,11 @@ export class ShareSession {
     }
   }
 
-  private async acknowledgeOn(broker: KnownBroker, sent: ReadonlyMap<string, Unsent>, epoch: number): Promise<void> {
+  private async acknowledgeOn(
+    broker: KnownBroker,
+    sent: ReadonlyMap<string, PartitionAcknowledgements>,
+    epoch: number,
+  ): Promise<void> {
     const { groupId, memberId } = this.owner;
     const all = [...sent.values()];
     const isRenewAck = all.some(({ acknowledgements }) => acknowledgements.hasRenewal);
@@ -238,7 +242,7 @@ export class ShareSession {
     this.nextEpoch();
     for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex: partition, errorCode: code, errorMessage } of partitions) {
-        this.noteOutcome(sent.get(sharedPartitionKey({ topicId, partition })), code, errorMessage);
+        this.recordOutcome(sent.get(sharedPartitionKey({ topicId, partition })), code, errorMessage);
       }
     }
   }
@@ -247,9 +251,9 @@ export class ShareSession {
     this.epoch = this.epoch === lastEpoch ? 1 : this.epoch + 1;
   }
 
-  private noteOutcome(sent: Unsent | undefined, code: number, text: string | null): void {
+  private recordOutcome(sent: PartitionAcknowledgements | undefined, code: number, text: string | null): void {
     if (sent === undefined || code === errorCode.NONE) return;
-    const error = new KafkaError(code, acknowledging(sent.partition), text);
+    const error = new KafkaError(code, acknowledgeDescription(sent.partition), text);
     this.owner.lost?.(error);
     sent.acknowledgements.settle(error);
   }
@@ -261,7 +265,7 @@ export class ShareSession {
     const endMs = monotonicMs() + durationMs;
     const pending = (): PendingAcknowledgements | null => {
       if (this.generation !== generation) {
-        this.owner.lost?.(sessionEnded(partition));
+        this.owner.lost?.(sessionEndedError(partition));
         return null;
       }
       let unsent = this.unsent.get(key);
@@ -279,7 +283,7 @@ export class ShareSession {
         this.generation === generation && this.broker?.connection.isClosed === false && monotonicMs() < endMs,
       acknowledge: (offset, type, options) => {
         const acknowledgements = pending();
-        if (acknowledgements === null) options?.done?.(sessionEnded(partition));
+        if (acknowledgements === null) options?.done?.(sessionEndedError(partition));
         else acknowledgements.add(offset, type, options);
       },
       acknowledgeRange: (first, last, type) => pending()?.addRange(first, last, type),
@@ -287,16 +291,16 @@ export class ShareSession {
   }
 }
 
-function acknowledging(partition: SharedPartition): string {
+function acknowledgeDescription(partition: SharedPartition): string {
   return `acknowledging records of ${partitionName(partition)}`;
 }
 
-function sessionEnded(partition: SharedPartition): KafkaError {
+function sessionEndedError(partition: SharedPartition): KafkaError {
   const why = 'the session that locked them has ended, so they are delivered again';
-  return new KafkaError(errorCode.SHARE_SESSION_NOT_FOUND, acknowledging(partition), why);
+  return new KafkaError(errorCode.SHARE_SESSION_NOT_FOUND, acknowledgeDescription(partition), why);
 }
 
-function topicsOf(partitions: readonly SharedPartition[], sent: ReadonlyMap<string, Unsent>) {
+function topicsOf(partitions: readonly SharedPartition[], sent: ReadonlyMap<string, PartitionAcknowledgements>) {
   return Array.from(
     Map.groupBy(partitions, ({ topicId }) => topicId),
     ([topicId, own]) => ({

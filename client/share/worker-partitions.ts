@@ -64,7 +64,7 @@ export class WorkerPartitions {
     for (let partition = this.partitions.length; partition < count; partition++) {
       const added = { topic, topicId, partition, leader: null, attempts: null };
       this.partitions.push(added);
-      void this.locate(added);
+      void this.findLeader(added);
     }
     this.grouped = undefined;
   }
@@ -87,7 +87,7 @@ export class WorkerPartitions {
     this.isClosed = true;
   }
 
-  private async locate(partition: WorkerPartition): Promise<void> {
+  private async findLeader(partition: WorkerPartition): Promise<void> {
     try {
       partition.leader = await this.cluster.leaderOf(partition);
     } catch (error) {
@@ -117,6 +117,6 @@ export class WorkerPartitions {
       this.listener.failed(closed);
       return;
     }
-    if (!this.isClosed) await this.locate(partition);
+    if (!this.isClosed) await this.findLeader(partition);
   }
 }

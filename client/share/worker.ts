@@ -61,12 +61,12 @@ export class ShareWorker {
   /** The partitions whose next record is probably a suspect. */
   private readonly suspected = new Set<number>();
   private readonly timer: NodeJS.Timeout;
-  private promisedSlots = 0;
+  private reservedSlots = 0;
   private nextLeaderCheckMs = 0;
   private isFetching = true;
   private isFetchingSuspect = false;
   private isLeaving = false;
-  private isAdvancePlanned = false;
+  private isAdvanceScheduled = false;
   private whenDrained: (() => void) | undefined;
 
   constructor(cluster: KnownCluster, settings: ShareWorkerSettings) {
@@ -75,7 +75,7 @@ export class ShareWorker {
     this.cluster = cluster;
     this.connections = cluster.openConnections();
     const failed = (error: unknown): void => this.fail(error);
-    const changed = (): void => this.planAdvance();
+    const changed = (): void => this.scheduleAdvance();
     this.running = new RunningRecords({ handle: settings.handle, slow: settings.onSlow, changed });
     this.partitions = new WorkerPartitions(cluster, topic, { changed, failed, unavailable: settings.onOutage });
     const assigned = (partitions: readonly SharedPartition[]): void => this.partitions.assign(partitions);
@@ -123,7 +123,7 @@ export class ShareWorker {
 
   private tick(): void {
     const nowMs = monotonicMs();
-    this.running.keepLocks(nowMs);
+    this.running.renewLocks(nowMs);
     const [oldest] = this.running.all;
     if (oldest !== undefined && nowMs > Math.max(this.nextLeaderCheckMs, oldest.startedAtMs + leaderCheckMs))
       void this.checkLeaders();
@@ -147,11 +147,11 @@ export class ShareWorker {
   }
 
   /** Handlers that finish together share a request. */
-  private planAdvance(): void {
-    if (this.isAdvancePlanned) return;
-    this.isAdvancePlanned = true;
+  private scheduleAdvance(): void {
+    if (this.isAdvanceScheduled) return;
+    this.isAdvanceScheduled = true;
     setImmediate(() => {
-      this.isAdvancePlanned = false;
+      this.isAdvanceScheduled = false;
       this.advance();
     });
   }
@@ -169,7 +169,7 @@ export class ShareWorker {
       if (session.request === null && session.hasUnsent) void session.acknowledge().then(() => this.advance());
     }
     running.resume(this.isSettled, nowMs);
-    if (running.all.size === 0 && this.promisedSlots === 0) this.whenDrained?.();
+    if (running.all.size === 0 && this.reservedSlots === 0) this.whenDrained?.();
   }
 
   private get isSettled(): boolean {
@@ -178,12 +178,12 @@ export class ShareWorker {
   }
 
   private get freeSlots(): number {
-    return this.settings.concurrency - this.running.all.size - this.promisedSlots;
+    return this.settings.concurrency - this.running.all.size - this.reservedSlots;
   }
 
   /** Fetches a single record, once a crash can no longer affect other records. */
   private fetchSuspect(nowMs: number): void {
-    if (this.promisedSlots > 0 || this.freeSlots === 0 || !this.isSettled || !this.running.isDrained(nowMs)) return;
+    if (this.reservedSlots > 0 || this.freeSlots === 0 || !this.isSettled || !this.running.isDrained(nowMs)) return;
     const [index] = this.suspected;
     this.suspected.delete(index!);
     for (const [node, own] of this.partitions.byLeader) {
@@ -197,7 +197,7 @@ export class ShareWorker {
   private plannedFetches(nowMs: number): PlannedFetch[] {
     const states = Array.from(this.partitions.byLeader, ([node, own]) => {
       const { session, hasBacklog, lastFetchMs } = this.leaderOf(node);
-      const isFree = session.request === null && (!session.hasUnsent || session.fitsFetchOf(own));
+      const isFree = session.request === null && (!session.hasUnsent || session.canPiggybackOn(own));
       return { node, isFree, hasBacklog, lastFetchMs };
     });
     return planFetches(states, { freeSlots: this.freeSlots, isRunning: this.running.all.size > 0, nowMs });
@@ -207,13 +207,13 @@ export class ShareWorker {
     const leader = this.leaderOf(node);
     leader.receivedCount = 0;
     leader.lastFetchMs = monotonicMs();
-    this.promisedSlots += maxRecords;
+    this.reservedSlots += maxRecords;
     void leader.session.fetch(partitions, maxWaitMs, maxRecords).then(() => {
-      this.promisedSlots -= maxRecords;
+      this.reservedSlots -= maxRecords;
       this.isFetchingSuspect = false;
       leader.hasBacklog = leader.receivedCount >= maxRecords;
       this.partitions.fetched(partitions);
-      this.planAdvance();
+      this.scheduleAdvance();
     });
   }
 
@@ -236,7 +236,7 @@ export class ShareWorker {
       settings: { maxRecords: settings.concurrency, acquireMode: 'record_limit', minBytes: 1, maxBytes },
       requestTimeoutMs: cluster.settings.requestTimeoutMs,
       connect: async (id) => this.connections.to(await cluster.addressOf(id)),
-      hasWork: () => this.planAdvance(),
+      hasWork: () => this.scheduleAdvance(),
       received: (records, lock) => this.run(node, records, lock),
       refused: (partition, error) => {
         this.partitions.refused(partition, error);

@@ -1,10 +1,10 @@
-import { ask } from '../api.ts';
+import { callApi } from '../api.ts';
 import { useData } from '../data.ts';
-import { Card, Facts, Heading, LeftOut, Loaded, NameLink, Time } from '../parts.tsx';
+import { Card, Facts, Heading, Loaded, NameLink, OmittedNotice, Time } from '../parts.tsx';
 import { type Column, List } from '../table.tsx';
-import { count, countOf } from '../texts.ts';
+import { count, pluralize } from '../texts.ts';
 
-interface Pending {
+interface DelayedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly waiting: number;
@@ -13,14 +13,14 @@ interface Pending {
 }
 
 interface Report {
-  readonly partitions: readonly Pending[];
+  readonly partitions: readonly DelayedPartition[];
   readonly hiddenPartitions: number;
   readonly unsupportedBrokers: readonly number[];
   readonly unavailableBrokers: readonly number[];
 }
 
-const nameOf = ({ topic, partition }: Pending): string => `${topic}-${partition}`;
-const columns: readonly Column<Pending>[] = [
+const nameOf = ({ topic, partition }: DelayedPartition): string => `${topic}-${partition}`;
+const columns: readonly Column<DelayedPartition>[] = [
   { head: 'Topic', cell: ({ topic }) => <NameLink page="topics" name={topic} />, by: nameOf },
   { head: 'Partition', cell: ({ partition }) => partition, by: ({ partition }) => partition },
   { head: 'Waiting', cell: ({ waiting }) => count(waiting), by: ({ waiting }) => waiting },
@@ -37,19 +37,19 @@ const columns: readonly Column<Pending>[] = [
 ];
 
 export function DelayedRecordsPage() {
-  const data = useData(() => ask<Report>('/console/api/delayed-records'), [], 5000);
+  const data = useData(() => callApi<Report>('/console/api/delayed-records'), [], 5000);
   return (
     <>
       <Heading title="Delayed records">
         Records waiting for their delivery time, in retry topics and in topics with{' '}
         <code>millrace.delayed.delivery=true</code>.
       </Heading>
-      <Loaded data={data}>{(report) => <Waiting {...report} />}</Loaded>
+      <Loaded data={data}>{(report) => <DelayedPartitions {...report} />}</Loaded>
     </>
   );
 }
 
-function Waiting({ partitions, hiddenPartitions, unsupportedBrokers, unavailableBrokers }: Report) {
+function DelayedPartitions({ partitions, hiddenPartitions, unsupportedBrokers, unavailableBrokers }: Report) {
   const isComplete = unsupportedBrokers.length + unavailableBrokers.length + hiddenPartitions === 0;
   const total = (field: 'waiting' | 'deadLetters'): string => {
     const sum = partitions.reduce((all, each) => all + each[field], 0);
@@ -65,14 +65,14 @@ function Waiting({ partitions, hiddenPartitions, unsupportedBrokers, unavailable
           textOf={nameOf}
           empty={isComplete ? 'No record is waiting.' : 'No waiting records are known.'}
         />
-        <LeftOut
+        <OmittedNotice
           reason="Only Millrace has delayed records. These brokers run Apache Kafka or an older release, and report none"
           names={unsupportedBrokers.map(String)}
         />
-        <LeftOut reason="These brokers are not responding" names={unavailableBrokers.map(String)} />
+        <OmittedNotice reason="These brokers are not responding" names={unavailableBrokers.map(String)} />
         {hiddenPartitions > 0 && (
           <p class="soft">
-            Hidden, because you are not authorized to describe their topics: {countOf(hiddenPartitions, 'partition')}.
+            Hidden, because you are not authorized to describe their topics: {pluralize(hiddenPartitions, 'partition')}.
           </p>
         )}
       </Card>

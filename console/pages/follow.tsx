@@ -1,21 +1,21 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ask } from '../api.ts';
+import { callApi } from '../api.ts';
 import { useAction } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
-import { Card, LeftOut, Loading, NameLink, Problem, Time } from '../parts.tsx';
+import { Card, Loading, NameLink, OmittedNotice, Problem, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
 import type { Message } from './messages/message.ts';
-import { Inline, TransactionTag } from './messages/shown.tsx';
+import { Inline, TransactionTag } from './messages/message-list.tsx';
 
-interface Followed extends Message {
+interface TracedRecord extends Message {
   /** The location of the match: `key` or `value.order.id`. */
   readonly place: string;
   readonly readers: readonly { readonly group: string; readonly hasRead: boolean; readonly atMs: number | null }[];
 }
 
-interface Found {
-  readonly records: readonly Followed[];
+interface SearchResult {
+  readonly records: readonly TracedRecord[];
   readonly scanned: number;
   readonly isWhole: boolean;
   readonly next: readonly object[];
@@ -28,7 +28,7 @@ const since = { '1': 'the last hour', '24': 'the last day', '168': 'the last wee
 
 /** Traces an order, a user or a request across topics. */
 export function FollowPage({ text }: { readonly text: string }) {
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<SearchResult>();
   const [problem, run, isBusy] = useAction();
   const form = useRef<HTMLFormElement>(null);
   const search = (next?: readonly object[]) =>
@@ -37,7 +37,7 @@ export function FollowPage({ text }: { readonly text: string }) {
       const topics = fieldOf(form.current!, 'topics')
         .split(/[\s,]+/)
         .filter(Boolean);
-      const response = await ask<Found>('/console/api/follow', 'POST', {
+      const response = await callApi<SearchResult>('/console/api/follow', 'POST', {
         text: fieldOf(form.current!, 'text'),
         ...(topics.length > 0 && { topics }),
         ...(hours > 0 && { from: new Date(Date.now() - hours * hourMs).toISOString() }),
@@ -93,8 +93,14 @@ export function FollowPage({ text }: { readonly text: string }) {
       {found !== undefined && (
         <Card>
           <TraceTable records={found.records} empty={emptyText(found)} />
-          <LeftOut reason="Not searched, because you are not authorized to read them" names={found.deniedTopics} />
-          <LeftOut reason="Not searched, because their leaders do not respond" names={found.unavailablePartitions} />
+          <OmittedNotice
+            reason="Not searched, because you are not authorized to read them"
+            names={found.deniedTopics}
+          />
+          <OmittedNotice
+            reason="Not searched, because their leaders do not respond"
+            names={found.unavailablePartitions}
+          />
           <p class="soft">{count(found.scanned)} records scanned.</p>
           {!found.isWhole && (
             <button type="button" disabled={isBusy} onClick={() => search(found.next)}>
@@ -107,13 +113,13 @@ export function FollowPage({ text }: { readonly text: string }) {
   );
 }
 
-function emptyText({ isWhole, deniedTopics, unavailablePartitions }: Found): string {
+function emptyText({ isWhole, deniedTopics, unavailablePartitions }: SearchResult): string {
   if (!isWhole) return 'Nothing found so far. The search is not finished.';
   const isComplete = deniedTopics.length + unavailablePartitions.length === 0;
   return isComplete ? 'No record has this key or id.' : 'Nothing found in the partitions that were searched.';
 }
 
-function TraceTable({ records, empty }: { readonly records: readonly Followed[]; readonly empty: string }) {
+function TraceTable({ records, empty }: { readonly records: readonly TracedRecord[]; readonly empty: string }) {
   return (
     <Table
       heads={['Time', 'Topic', 'Found in', 'Value', 'Consumed by']}
@@ -140,7 +146,7 @@ function TraceTable({ records, empty }: { readonly records: readonly Followed[];
   );
 }
 
-function ReadBy({ group, hasRead, atMs }: Followed['readers'][number]) {
+function ReadBy({ group, hasRead, atMs }: TracedRecord['readers'][number]) {
   return (
     <div>
       <NameLink page="groups" name={group} /> {!hasRead && <span class="bad">not yet</span>}

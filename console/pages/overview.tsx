@@ -1,5 +1,5 @@
 import { path } from '../addresses.ts';
-import { ask } from '../api.ts';
+import { callApi } from '../api.ts';
 import { Chart } from '../chart.tsx';
 import { useData } from '../data.ts';
 import { useIsComplete } from '../page-access.tsx';
@@ -39,8 +39,8 @@ interface Sample {
 const refreshMs = 5000;
 
 export function OverviewPage() {
-  const { value, problem } = useData(() => ask<Overview>('/console/api/overview'), [], refreshMs);
-  const traffic = useData(() => ask<readonly Sample[]>('/console/api/traffic'), [], refreshMs);
+  const { value, problem } = useData(() => callApi<Overview>('/console/api/overview'), [], refreshMs);
+  const traffic = useData(() => callApi<readonly Sample[]>('/console/api/traffic'), [], refreshMs);
   return (
     <>
       <h2>Overview</h2>

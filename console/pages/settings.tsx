@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { confirmAction } from '../agreement.tsx';
-import { ask } from '../api.ts';
-import { Changes } from '../caller.tsx';
+import { callApi } from '../api.ts';
+import { WriteControls } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit, textIn } from '../forms.ts';
 import { Card, Loaded, Problem, Tag } from '../parts.tsx';
-import { plainDocumentation, readableValue, typedValue, unitHint } from '../setting-text.ts';
+import { plainDocumentation, readableValue, toConfigUnit, unitHint } from '../setting-text.ts';
 import { Table } from '../table.tsx';
 
 export interface Config {
@@ -36,7 +36,7 @@ export const configsAddress = ({ type, name }: Resource, more = {}): string =>
 
 /** Settings of a topic, a group or brokers, and where their values come from. `warning` is part of each confirmation. */
 export function Settings({ warning = '', ...resource }: Resource & { readonly warning?: string }) {
-  const data = useData(() => ask<readonly Config[]>(configsAddress(resource)), []);
+  const data = useData(() => callApi<readonly Config[]>(configsAddress(resource)), []);
   const [problem, run, isBusy] = useAction();
   const [chosen, choose] = useState('');
   const [wanted, setWanted] = useState('');
@@ -44,25 +44,25 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
   /** A null `text` resets the config. */
   const change = (key: string, text: string | null) =>
     run(async () => {
-      const value = text === null ? null : typedValue(key, text);
+      const value = text === null ? null : toConfigUnit(key, text);
       const before = data.value?.find(({ name }) => name === key);
       if (!(await confirmChange(resource, key, before, value, warning))) return;
       const address = configsAddress(resource, { key });
-      await (value === null ? ask(address, 'DELETE') : ask(address, 'PUT', { value }));
+      await (value === null ? callApi(address, 'DELETE') : callApi(address, 'PUT', { value }));
       choose('');
       data.reload();
     });
   const rowOf = (config: Config) => {
     const { name, source } = config;
     return [
-      <Explained config={config} />,
+      <DocumentedName config={config} />,
       chosen === name ? (
         <NewValue config={config} set={(text) => change(name, text)} cancel={() => choose('')} />
       ) : (
         <Value name={name} value={config.isSensitive ? 'hidden' : config.value} />
       ),
       <Tag kind={source === own ? 'good' : 'plain'}>{sources[source] ?? source}</Tag>,
-      <Changes needs="AlterConfigs">
+      <WriteControls needs="AlterConfigs">
         <div class="actions">
           {source === own && (
             <button type="button" disabled={isBusy} onClick={() => change(name, null)} aria-label={`Reset ${name}`}>
@@ -75,7 +75,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
             </button>
           )}
         </div>
-      </Changes>,
+      </WriteControls>,
     ];
   };
   const found = (configs: readonly Config[]) =>
@@ -97,7 +97,7 @@ export function Settings({ warning = '', ...resource }: Resource & { readonly wa
           </div>
         )}
       </Loaded>
-      <Changes needs="AlterConfigs">{data.value !== undefined && <OtherSetting set={change} />}</Changes>
+      <WriteControls needs="AlterConfigs">{data.value !== undefined && <OtherSetting set={change} />}</WriteControls>
     </Card>
   );
 }
@@ -144,7 +144,7 @@ function Search({ setWanted }: { readonly setWanted: (text: string) => void }) {
 /** Apache Kafka's config documentation can be very long, so text beyond this length is collapsed. */
 const maxUnfolded = 200;
 
-function Explained({ config: { name, documentation } }: { readonly config: Config }) {
+function DocumentedName({ config: { name, documentation } }: { readonly config: Config }) {
   const text = plainDocumentation(documentation ?? '');
   const end = text.length > maxUnfolded ? text.indexOf('. ') + 1 : 0;
   return (

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ask, restRoot } from '../api.ts';
-import { Changes } from '../caller.tsx';
+import { callApi, restRoot } from '../api.ts';
+import { WriteControls } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
 import { useDenialsOn, useIsComplete } from '../page-access.tsx';
@@ -26,10 +26,11 @@ interface Contents {
 
 export function TopicsPage() {
   const isComplete = useIsComplete();
-  const { value, problem, reload } = useData(() => ask<readonly Topic[]>('/console/api/topics?sizes=false'), []);
+  const { value, problem, reload } = useData(() => callApi<readonly Topic[]>('/console/api/topics?sizes=false'), []);
   // Topic contents load more slowly, so the names are shown first.
   const contents = useData(
-    async () => value && new Map(Object.entries(await ask<Record<string, Contents>>('/console/api/topic-contents'))),
+    async () =>
+      value && new Map(Object.entries(await callApi<Record<string, Contents>>('/console/api/topic-contents'))),
     [value],
   );
   const [withInternal, setWithInternal] = useState(false);
@@ -77,9 +78,9 @@ export function TopicsPage() {
           />
         </Card>
       )}
-      <Changes>
+      <WriteControls>
         <NewTopic created={reload} />
-      </Changes>
+      </WriteControls>
     </>
   );
 }
@@ -140,7 +141,7 @@ function NewTopic({ created }: { readonly created: () => void }) {
         partitions_count: number('partitions'),
         replication_factor: number('replicas'),
       };
-      await ask(`${await restRoot()}/topics`, 'POST', body);
+      await callApi(`${await restRoot()}/topics`, 'POST', body);
       form.reset();
       setTypedName('');
       created();
@@ -162,11 +163,11 @@ function NewTopic({ created }: { readonly created: () => void }) {
           Replicas
           <input name="replicas" type="number" min="1" placeholder="default" />
         </label>
-        <Changes denial={denialOn(typedName)}>
+        <WriteControls denial={denialOn(typedName)}>
           <button type="submit" class="main" disabled={isBusy}>
             Create
           </button>
-        </Changes>
+        </WriteControls>
       </form>
     </Card>
   );

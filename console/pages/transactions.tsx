@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import { confirmAction } from '../agreement.tsx';
-import { ask } from '../api.ts';
-import { Changes } from '../caller.tsx';
+import { callApi } from '../api.ts';
+import { WriteControls } from '../caller.tsx';
 import { useAction, useData } from '../data.ts';
 import { fieldOf, onSubmit } from '../forms.ts';
 import { useDenialsOn, useIsComplete } from '../page-access.tsx';
-import { Card, Done, Heading, LeftOut, Loaded, Problem, Tag, Time } from '../parts.tsx';
+import { Card, Heading, Loaded, OmittedNotice, Problem, SuccessMessage, Tag, Time } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { count } from '../texts.ts';
 
@@ -18,7 +18,7 @@ interface Transaction {
   readonly partitions: readonly string[];
 }
 
-interface Hanging {
+interface HangingTransaction {
   readonly topic: string;
   readonly partition: number;
   readonly producerId: string;
@@ -28,7 +28,7 @@ interface Hanging {
 
 interface Search {
   readonly minutes: string;
-  readonly transactions: readonly Hanging[];
+  readonly transactions: readonly HangingTransaction[];
   readonly undeterminedPartitions: readonly string[];
   readonly deniedTopics: readonly string[];
   readonly unavailablePartitions: readonly string[];
@@ -60,14 +60,14 @@ function AbortButton({ isBusy, abort }: { readonly isBusy: boolean; readonly abo
 
 function OpenTransactions() {
   const isComplete = useIsComplete();
-  const data = useData(() => ask<readonly Transaction[]>(address), [], 5000);
+  const data = useData(() => callApi<readonly Transaction[]>(address), [], 5000);
   const denialOn = useDenialsOn('transactionalId', data.value?.map(({ id }) => id) ?? [], 'Write');
   const [problem, run, isBusy] = useAction();
   const abort = ({ id, startedAtMs }: Transaction) =>
     run(async () => {
       const children = <p>Its records are discarded, and its producer is fenced and must be restarted.</p>;
       if (!(await confirmAction({ title: `Abort the transaction of ${id}?`, action: 'Abort it', children }))) return;
-      await ask(`${address}?${new URLSearchParams({ id, startedAtMs: String(startedAtMs) })}`, 'DELETE');
+      await callApi(`${address}?${new URLSearchParams({ id, startedAtMs: String(startedAtMs) })}`, 'DELETE');
       data.reload();
     });
   const rowOf = (each: Transaction) => [
@@ -80,9 +80,9 @@ function OpenTransactions() {
     each.startedAtMs > 0 ? <Time ms={each.startedAtMs} /> : '',
     <span class="name">{each.partitions.join(', ')}</span>,
     each.state === 'Ongoing' && (
-      <Changes denial={denialOn(each.id)}>
+      <WriteControls denial={denialOn(each.id)}>
         <AbortButton isBusy={isBusy} abort={() => abort(each)} />
-      </Changes>
+      </WriteControls>
     ),
   ];
   return (
@@ -101,7 +101,7 @@ function OpenTransactions() {
   );
 }
 
-function confirmAbort({ topic, partition, startOffset }: Hanging): Promise<boolean> {
+function confirmAbort({ topic, partition, startOffset }: HangingTransaction): Promise<boolean> {
   return confirmAction({
     title: `Abort the transaction at offset ${startOffset} of ${topic}-${partition}?`,
     action: 'Abort it',
@@ -118,26 +118,29 @@ function HangingTransactions() {
       setDone('');
       setSearch(undefined);
       const query = { minutes: fieldOf(form, 'minutes'), topic: fieldOf(form, 'topic') };
-      setSearch({ ...(await ask<Search>(`${address}/hanging?${new URLSearchParams(query)}`)), minutes: query.minutes });
+      setSearch({
+        ...(await callApi<Search>(`${address}/hanging?${new URLSearchParams(query)}`)),
+        minutes: query.minutes,
+      });
     }),
   );
-  const abort = (chosen: Hanging) =>
+  const abort = (chosen: HangingTransaction) =>
     run(async () => {
       if (!(await confirmAbort(chosen))) return;
       const { topic, partition, startOffset } = chosen;
       const query = { topic, partition: `${partition}`, startOffset: `${startOffset}`, minutes: search!.minutes };
-      await ask(`${address}/hanging?${new URLSearchParams(query)}`, 'DELETE');
+      await callApi(`${address}/hanging?${new URLSearchParams(query)}`, 'DELETE');
       setSearch({ ...search!, transactions: search!.transactions.filter((each) => each !== chosen) });
       setDone(`The transaction in ${topic}-${partition} was aborted.`);
     });
-  const rowOf = (each: Hanging) => [
+  const rowOf = (each: HangingTransaction) => [
     <span class="name">{`${each.topic}-${each.partition}`}</span>,
     each.producerId,
     count(each.startOffset),
     <Time ms={each.lastWriteMs} />,
-    <Changes needs="Alter">
+    <WriteControls needs="Alter">
       <AbortButton isBusy={isBusy} abort={() => abort(each)} />
-    </Changes>,
+    </WriteControls>,
   ];
   return (
     <Card title="Hanging transactions">
@@ -156,7 +159,7 @@ function HangingTransactions() {
         </button>
       </form>
       <Problem text={problem} />
-      {done !== '' && <Done text={done} />}
+      {done !== '' && <SuccessMessage text={done} />}
       {search !== undefined && (
         <Table
           heads={['Partition', 'Producer id', '#Start offset', 'Last write', '']}
@@ -164,12 +167,12 @@ function HangingTransactions() {
           empty="No hanging transaction was found."
         />
       )}
-      <LeftOut
+      <OmittedNotice
         reason="Idle transactions that may be live, because you cannot see all transactions"
         names={search?.undeterminedPartitions}
       />
-      <LeftOut reason="Not searched, because you are not authorized to read them" names={search?.deniedTopics} />
-      <LeftOut reason="Not searched, because they are offline" names={search?.unavailablePartitions} />
+      <OmittedNotice reason="Not searched, because you are not authorized to read them" names={search?.deniedTopics} />
+      <OmittedNotice reason="Not searched, because they are offline" names={search?.unavailablePartitions} />
     </Card>
   );
 }

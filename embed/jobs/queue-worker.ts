@@ -2,7 +2,7 @@ import type { Client } from '../../client/client.ts';
 import type { HeldRecord, RecordOutcome } from '../../client/share/held-record.ts';
 import type { ShareWorker } from '../../client/share/worker.ts';
 import { clearTimeout, setTimeout } from '../../client/timers.ts';
-import { followClock } from '../advanced-clocks.ts';
+import { onClockAdvance } from '../advanced-clocks.ts';
 import type { Job, JobCodec, JobWorker, WorkOptions } from '../job-types.ts';
 import { UnrecoverableError } from '../unrecoverable-error.ts';
 import { DeliveredJob } from './delivered-job.ts';
@@ -56,7 +56,7 @@ export class QueueWorker<Data> implements JobWorker {
     signal.addEventListener('abort', () => end.resolve(undefined));
     const onFailure = (error: unknown): void => end.resolve({ error });
     let worker: ShareWorker | undefined;
-    using _ = followClock(this.options.clusterId, (byMs) => worker?.clockAdvanced(byMs));
+    using _ = onClockAdvance(this.options.clusterId, (byMs) => worker?.clockAdvanced(byMs));
     const onOutage = (error: unknown): void => warnOfOutage(topic, error);
     applyGroupDefaults({ client, group, signal, warnOnce, onOutage }).then(() => {
       if (signal.aborted) return;

@@ -30,7 +30,7 @@ export class Deadlines {
       deadline.index = this.#heap.length;
       this.#heap.push(deadline);
     }
-    this.#settle(deadline);
+    this.#reheapify(deadline);
   }
 
   cancel(deadline: Deadline): void {
@@ -41,7 +41,7 @@ export class Deadlines {
     const last = this.#heap.pop()!;
     if (last === deadline) return;
     this.#setAt(last, index);
-    this.#settle(last);
+    this.#reheapify(last);
   }
 
   /** Postpones all deadlines that are set. */
@@ -62,7 +62,7 @@ export class Deadlines {
     for (let due = this.takeDue(nowMs); due !== undefined; due = this.takeDue(nowMs)) due.fire();
   }
 
-  #settle(deadline: Deadline): void {
+  #reheapify(deadline: Deadline): void {
     this.#siftUp(deadline);
     this.#siftDown(deadline);
   }

@@ -58,7 +58,7 @@ export class DirectoryHealth {
 
   /** The free space has fallen to the reserve. */
   get isFull(): boolean {
-    return this.words[word.reservePages] > 0 && (this.words[word.isFull] === 1 || this.roomPages <= 0);
+    return this.words[word.reservePages] > 0 && (this.words[word.isFull] === 1 || this.availablePages <= 0);
   }
 
   /** 0 if there is no reserve, or the free space has not been measured. */
@@ -69,7 +69,7 @@ export class DirectoryHealth {
   /** Whether `bytes` fit when they may use `reserveShare` of the reserve. The rest is for the broker's own records. */
   fits(bytes: number, reserveShare = 1 / 2): boolean {
     const { reserveBytes } = this;
-    return reserveBytes === 0 || bytes <= this.roomPages * pageBytes + reserveBytes * reserveShare;
+    return reserveBytes === 0 || bytes <= this.availablePages * pageBytes + reserveBytes * reserveShare;
   }
 
   /** Deducts the space for a file of `sizeBytes` that is about to grow by `bytes`. */
@@ -108,7 +108,7 @@ export class DirectoryHealth {
     Atomics.store(this.words, word.areWritesHung, Number(areHung));
   }
 
-  private get roomPages(): number {
+  private get availablePages(): number {
     return (this.words[word.limitPages] - this.words[word.takenPages]) | 0;
   }
 }

@@ -7,7 +7,7 @@ const minGone = 64;
  */
 export class FreshMap<K, V> {
   #map = new Map<K, V>();
-  #gone = 0;
+  #deletedCount = 0;
 
   get size(): number {
     return this.#map.size;
@@ -23,9 +23,9 @@ export class FreshMap<K, V> {
 
   delete(key: K): boolean {
     if (!this.#map.delete(key)) return false;
-    if (++this.#gone >= Math.max(minGone, this.#map.size)) {
+    if (++this.#deletedCount >= Math.max(minGone, this.#map.size)) {
       this.#map = new Map(this.#map);
-      this.#gone = 0;
+      this.#deletedCount = 0;
     }
     return true;
   }
@@ -37,6 +37,6 @@ export class FreshMap<K, V> {
 
   clear(): void {
     this.#map = new Map();
-    this.#gone = 0;
+    this.#deletedCount = 0;
   }
 }

@@ -21,7 +21,7 @@ export function addressText(bytes: Uint8Array): string | null {
  * Formats an IP address like Apache Kafka: IPv6 is expanded, and an IPv4-mapped address from a dual-stack listener
  * (`::ffff:10.0.0.1`) becomes IPv4. Other text is returned unchanged.
  */
-export function plainAddress(address: string): string {
+export function normalizeAddress(address: string): string {
   const bytes = address.includes(':') ? addressBytes(address) : null;
   if (bytes === null) return address;
   if (isMappedIpv4(bytes)) return bytes.subarray(12).join('.');
@@ -69,6 +69,6 @@ function ipv6Bytes(address: string): Uint8Array | null {
 
 /** Whether the host can be reached only from this machine. */
 export function isLoopback(host: string): boolean {
-  const address = plainAddress(host);
+  const address = normalizeAddress(host);
   return address === 'localhost' || address === '0:0:0:0:0:0:0:1' || /^127\.[\d.]+$/.test(address);
 }

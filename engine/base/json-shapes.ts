@@ -49,12 +49,14 @@ const anyObject = where<Readonly<Record<string, unknown>>>(
 );
 
 export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
-  return (value) => anyList(value).map((each, index) => within(index, shape, each));
+  return (value) => anyList(value).map((each, index) => checkChild(index, shape, each));
 }
 
 export function mapOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
   return (value) => {
-    return Object.fromEntries(Object.entries(anyObject(value)).map(([key, each]) => [key, within(key, shape, each)]));
+    return Object.fromEntries(
+      Object.entries(anyObject(value)).map(([key, each]) => [key, checkChild(key, shape, each)]),
+    );
   };
 }
 
@@ -64,7 +66,7 @@ export function fields<T>(shapes: { readonly [Key in keyof T]-?: Shape<T[Key]> }
     const found = anyObject(value);
     const checked: Record<string, unknown> = {};
     for (const [key, shape] of entries) {
-      const field = within(key, shape, found[key]);
+      const field = checkChild(key, shape, found[key]);
       if (field !== undefined) checked[key] = field;
     }
     return checked as T;
@@ -81,7 +83,7 @@ export function ruled<T>(shape: Shape<T>, faultIn: (value: T) => string | null):
   };
 }
 
-function within<T>(key: string | number, shape: Shape<T>, value: unknown): T {
+function checkChild<T>(key: string | number, shape: Shape<T>, value: unknown): T {
   try {
     return shape(value);
   } catch (error) {

@@ -60,16 +60,16 @@ export function copiesConfig(definition: ConfigExclusions, key: string): boolean
  * config.
  */
 export function controlsConfig(definition: ConfigExclusions | undefined, key: string): boolean {
-  return definition !== undefined && unlessInvalid(() => copiesConfig(definition, key));
+  return definition !== undefined && falseIfInvalid(() => copiesConfig(definition, key));
 }
 
 /** Like `matchesTopics`, for commands that must also show and delete a mirror with an invalid pattern. */
 export function followsTopics(patterns: TopicPatterns): Selection {
   let matches: Selection | undefined;
-  return (name) => unlessInvalid(() => (matches ??= matchesTopics(patterns))(name));
+  return (name) => falseIfInvalid(() => (matches ??= matchesTopics(patterns))(name));
 }
 
-function unlessInvalid(test: () => boolean): boolean {
+function falseIfInvalid(test: () => boolean): boolean {
   try {
     return test();
   } catch (error) {

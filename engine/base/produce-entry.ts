@@ -32,7 +32,7 @@ export function newProduceEntry(row: number, topicGeneration: number, from: numb
   return [row, topicGeneration, from, length, 0, 0, 0, 0, 0];
 }
 
-export interface RefusedRecord {
+export interface RejectedRecord {
   /** Index of the record in its batch. */
   readonly batchIndex: number;
   readonly message: string | null;
@@ -41,16 +41,17 @@ export interface RefusedRecord {
 /** Why a batch was refused, besides the error code. This is rare, so it is sent separately. */
 export interface ProduceDetail {
   readonly message: string | null;
-  readonly recordErrors: readonly RefusedRecord[];
+  readonly recordErrors: readonly RejectedRecord[];
 }
 
 /** The details of a request's rejected batches, by entry. All batches share one limit on record errors. */
 export class ProduceDetails extends Map<number, ProduceDetail> {
-  #room: number = batchLimits.recordErrors;
+  #remainingErrors: number = batchLimits.recordErrors;
 
   override set(entry: number, { message, recordErrors }: ProduceDetail): this {
-    const named = recordErrors.length <= this.#room ? recordErrors : recordErrors.slice(0, this.#room);
-    this.#room -= named.length;
+    const named =
+      recordErrors.length <= this.#remainingErrors ? recordErrors : recordErrors.slice(0, this.#remainingErrors);
+    this.#remainingErrors -= named.length;
     return super.set(entry, { message, recordErrors: named });
   }
 }

@@ -1,5 +1,5 @@
 /** An object that can be in a Roster. */
-export interface Listed {
+export interface RosterMember {
   /** The object's index in its Roster, or -1. */
   place: number;
 }
@@ -9,7 +9,7 @@ export interface Listed {
  * new one on growth. Once a table is promoted to the old generation, all its successors survive until a major GC, and
  * every minor GC copies them.
  */
-export class Roster<T extends Listed> {
+export class Roster<T extends RosterMember> {
   readonly #members: (T | undefined)[] = [];
   #size = 0;
 

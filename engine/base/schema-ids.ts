@@ -84,7 +84,7 @@ export class SchemaIds {
     this.changed();
   }
 
-  finishReading(): void {
+  markLoaded(): void {
     if (this.isRead) return;
     Atomics.store(this.words, word.isRead, 1);
     this.changed();

@@ -17,7 +17,7 @@ export type ClientCertificates = 'none' | 'requested' | 'required';
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
-export interface TlsTerms {
+export interface TlsParameters {
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
   /** In OpenSSL's format. Null uses Node's defaults. */
@@ -27,13 +27,13 @@ export interface TlsTerms {
   readonly checksHostNames: boolean;
 }
 
-export interface TlsSettings extends TlsTerms {
+export interface TlsSettings extends TlsParameters {
   readonly keyStore: StoreSettings;
   readonly trustStore: StoreSettings;
 }
 
 /** The certificates that one side of a connection presents and trusts, in PEM. */
-export interface TlsMaterial extends TlsTerms {
+export interface TlsMaterial extends TlsParameters {
   /** Null if this side presents no certificate. */
   readonly key: string | null;
   /** The key's certificate, followed by its CA chain. */

@@ -18,9 +18,9 @@ export interface AdmittedPartition {
  */
 export class Admissions {
   /** `Append.verifiedAtMs` of the batches, by producer and partition; the oldest first. */
-  private readonly known = new Map<string, number>();
+  private readonly verified = new Map<string, number>();
   /** The number of coordinator requests in flight for each producer. Later requests must not overtake them. */
-  private readonly asking = new Map<string, number>();
+  private readonly inFlight = new Map<string, number>();
 
   /** When the last of these partitions was admitted; undefined if the coordinator must be asked. */
   find(
@@ -29,10 +29,10 @@ export class Admissions {
     nowMs: number,
   ): number | undefined {
     const producer = keyOf(participant);
-    if (!participant.adds || this.asking.has(producer)) return undefined;
+    if (!participant.adds || this.inFlight.has(producer)) return undefined;
     let latestMs = 0;
     for (const partition of partitions) {
-      const atMs = this.known.get(placeOf(partition, producer));
+      const atMs = this.verified.get(entryKeyOf(partition, producer));
       if (atMs === undefined || atMs + limits.admittedMs < nowMs) return undefined;
       if (atMs > latestMs) latestMs = atMs;
     }
@@ -42,7 +42,7 @@ export class Admissions {
   /** Records that a coordinator request for this producer is in flight. */
   asked(participant: TransactionParticipant): void {
     const producer = keyOf(participant);
-    this.asking.set(producer, (this.asking.get(producer) ?? 0) + 1);
+    this.inFlight.set(producer, (this.inFlight.get(producer) ?? 0) + 1);
   }
 
   /** The coordinator has responded with an error code for each partition. */
@@ -53,21 +53,21 @@ export class Admissions {
     atMs: number,
   ): void {
     const producer = keyOf(participant);
-    const left = this.asking.get(producer)! - 1;
-    if (left > 0) this.asking.set(producer, left);
-    else this.asking.delete(producer);
+    const left = this.inFlight.get(producer)! - 1;
+    if (left > 0) this.inFlight.set(producer, left);
+    else this.inFlight.delete(producer);
     if (!participant.adds) return;
     for (const [index, partition] of partitions.entries()) {
-      if (codes[index] === 0) this.add(placeOf(partition, producer), atMs);
+      if (codes[index] === 0) this.add(entryKeyOf(partition, producer), atMs);
     }
   }
 
   private add(key: string, atMs: number): void {
-    this.known.delete(key);
-    this.known.set(key, atMs);
-    for (const [oldest, admittedAtMs] of this.known) {
-      if (this.known.size <= limits.admissions && admittedAtMs + limits.admittedMs >= atMs) return;
-      this.known.delete(oldest);
+    this.verified.delete(key);
+    this.verified.set(key, atMs);
+    for (const [oldest, admittedAtMs] of this.verified) {
+      if (this.verified.size <= limits.admissions && admittedAtMs + limits.admittedMs >= atMs) return;
+      this.verified.delete(oldest);
     }
   }
 }
@@ -76,6 +76,6 @@ function keyOf({ producerId, epoch, transactionalId }: TransactionParticipant): 
   return `${producerId} ${epoch} ${transactionalId}`;
 }
 
-function placeOf({ row, topicGeneration }: AdmittedPartition, producer: string): string {
+function entryKeyOf({ row, topicGeneration }: AdmittedPartition, producer: string): string {
   return `${row} ${topicGeneration} ${producer}`;
 }

@@ -59,7 +59,7 @@ export class ApiResponse<Res> {
       if (typeof response === 'function') this.respondInParts(response as MakeResponse<Res>);
       else this.respondWhole(this.throttled(response as Init<Res>));
     } catch (error) {
-      this.failed(error);
+      this.onError(error);
     }
   }
 
@@ -79,7 +79,7 @@ export class ApiResponse<Res> {
     const { longResponses } = services;
     const lists = new ListsInParts();
     const response = this.throttled(make(lists));
-    if (lists.areWhole) {
+    if (lists.areComplete) {
       this.respondWhole(response);
       return;
     }
@@ -94,11 +94,11 @@ export class ApiResponse<Res> {
       context,
       parts,
       (segments) => context.respondWithSegments(segments),
-      (error) => this.failed(error),
+      (error) => this.onError(error),
     );
   }
 
-  private failed(error: unknown): void {
+  private onError(error: unknown): void {
     const { context, services } = this;
     if (isTooLong(error)) context.exchange.abort(`the response cannot be encoded: ${error.message}`);
     else services.fail(context, error);

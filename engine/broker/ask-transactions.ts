@@ -47,13 +47,13 @@ export function callTransaction<C extends TransactionCall & { readonly transacti
   }
 }
 
-type WithFreshId = Extract<TransactionCall, { readonly freshProducerId: bigint | null }>;
+type CallWithFreshId = Extract<TransactionCall, { readonly freshProducerId: bigint | null }>;
 
 /** Like `callTransaction`, but repeats the call with a new producer ID if it needs one. */
 export function callWithProducerIds(
   services: BrokerServices,
   request: Request,
-  call: WithFreshId,
+  call: CallWithFreshId,
   onResponse: (errorCode: number, reply: ProducerReply | null) => void,
 ): void {
   callTransaction(services, request, call, (code, reply) => {
@@ -69,6 +69,6 @@ export function callWithProducerIds(
 }
 
 /** Older clients do not know PRODUCER_FENCED. */
-export function fencedFor(version: number, knownSince: number, code: number): number {
+export function fencedErrorFor(version: number, knownSince: number, code: number): number {
   return code === errorCode.PRODUCER_FENCED && version < knownSince ? errorCode.INVALID_PRODUCER_EPOCH : code;
 }

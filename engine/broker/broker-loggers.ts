@@ -28,14 +28,14 @@ export function describeLoggers(levels: LogLevels, { keys }: DescribeOptions): D
 
 /** Applies all changes, or none if one is invalid. */
 export function alterLoggers(levels: LogLevels, changes: readonly Change[], validateOnly: boolean): Outcome {
-  const refused = changes.map(problemOf).find((problem) => problem !== null);
+  const refused = changes.map(validationError).find((problem) => problem !== null);
   if (refused !== undefined) return refused;
   for (const { name, value, configOperation: operation } of validateOnly ? [] : changes)
     levels.set(name as LoggerName, operation === configOperation.delete ? null : (value as LevelName));
   return { errorCode: errorCode.NONE, errorMessage: null };
 }
 
-function problemOf({ name, value, configOperation: operation = configOperation.set }: Change): Outcome | null {
+function validationError({ name, value, configOperation: operation = configOperation.set }: Change): Outcome | null {
   const invalidRequest = (errorMessage: string): Outcome => ({ errorCode: errorCode.INVALID_REQUEST, errorMessage });
   const invalidConfig = (errorMessage: string): Outcome => ({ errorCode: errorCode.INVALID_CONFIG, errorMessage });
   if (operation === configOperation.append || operation === configOperation.subtract) {

@@ -5,13 +5,13 @@ import { PatternEffortError } from '../base/java-pattern/run.ts';
 export type SubscriptionConfigs = ReadonlyMap<string, string>;
 
 /** What one client is asked to push. */
-export interface WantedMetrics {
+export interface RequestedMetrics {
   /** Prefixes of names, sorted; `*` stands for all. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
 }
 
-interface Subscription extends WantedMetrics {
+interface Subscription extends RequestedMetrics {
   readonly match: ReadonlyMap<string, JavaPattern>;
 }
 
@@ -20,10 +20,10 @@ const longestIntervalMs = 300_000;
 const parsed = new WeakMap<SubscriptionConfigs, Subscription>();
 
 /** All metrics of the subscriptions that match a client, at the shortest of their intervals (KIP-714). */
-export function wantedOf(
+export function requestedMetricsOf(
   subscriptions: Iterable<SubscriptionConfigs>,
   attributes: Readonly<Record<string, string | null>>,
-): WantedMetrics {
+): RequestedMetrics {
   const fits = ([name, pattern]: [string, JavaPattern]): boolean => matches(pattern, attributes[name] ?? null);
   const matching = [...subscriptions].map(subscriptionOf).filter(({ match }) => match.entries().every(fits));
   const metrics = new Set(matching.flatMap((each) => each.metrics));

@@ -14,7 +14,7 @@ import type { PushTelemetryRequest } from '../protocol/generated/push-telemetry-
 import type { Init } from '../protocol/types.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { randomUuid, reservedUuid, uuidToBytes } from '../protocol/uuid.ts';
-import { type SubscriptionConfigs, type WantedMetrics, wantedOf } from './client-subscriptions.ts';
+import { type RequestedMetrics, requestedMetricsOf, type SubscriptionConfigs } from './client-subscriptions.ts';
 import type { TelemetryInstance } from './peer-state.ts';
 import type { Request } from './request.ts';
 
@@ -135,7 +135,7 @@ export class ClientTelemetry {
 
   /** A client's state is reset when its subscription changes. */
   private instanceOf(id: string, { peer, clientId }: Request): TelemetryInstance {
-    const wanted = wantedOf(this.options.subscriptions(), {
+    const wanted = requestedMetricsOf(this.options.subscriptions(), {
       client_instance_id: id,
       client_id: clientId,
       client_software_name: peer.clientSoftwareName,
@@ -151,7 +151,7 @@ export class ClientTelemetry {
     return instance;
   }
 
-  private subscriptionIdOf(id: string, { metrics, intervalMs }: WantedMetrics): number {
+  private subscriptionIdOf(id: string, { metrics, intervalMs }: RequestedMetrics): number {
     const view = new DataView(new ArrayBuffer(16));
     uuidToBytes(id, new Uint8Array(view.buffer), 0);
     const content = this.options.checksum.crc32c(utf8(`[${metrics.join(', ')}]${intervalMs}`));

@@ -73,7 +73,7 @@ export class FetchSession {
   }
 
   /** Moves the session's memory accounting to this counter. */
-  countIn(usage: { bytes: number } | undefined): void {
+  trackUsageIn(usage: { bytes: number } | undefined): void {
     if (this.usage !== undefined) this.usage.bytes -= this.ownBytes;
     if (usage !== undefined) usage.bytes += this.ownBytes;
     this.usage = usage;

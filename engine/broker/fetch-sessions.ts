@@ -59,7 +59,7 @@ export class FetchSessionCache {
   }
 
   /** Whether the sessions exceed the memory limit, in which case a session that has grown must be closed. */
-  get isOverfull(): boolean {
+  get isOverCapacity(): boolean {
     return this.usage.bytes > this.limits.bytes;
   }
 
@@ -74,7 +74,7 @@ export class FetchSessionCache {
     if (known !== undefined) this.discard(known);
     const session = new FetchSession(usesTopicIds);
     session.peerId = peerId;
-    session.countIn(this.connectionUsage);
+    session.trackUsageIn(this.connectionUsage);
     this.byConnection.set(peerId, session);
     return session;
   }
@@ -86,7 +86,7 @@ export class FetchSessionCache {
     if (session.isCached) this.byConnection.delete(session.peerId);
     session.id = id ?? this.freshId();
     session.lastUsedMs = session.listedMs = nowMs;
-    session.countIn(this.usage);
+    session.trackUsageIn(this.usage);
     this.sessions.set(session.id, session);
     return true;
   }
@@ -132,7 +132,7 @@ export class FetchSessionCache {
   }
 
   /** Like `take`, for all sessions of a connection. */
-  takeOf(peerId: number): MovedSession[] {
+  takeSessionsOf(peerId: number): MovedSession[] {
     const own = [...this.sessions.values()].filter((session) => session.peerId === peerId);
     return own.map(({ id }) => this.take(id)!);
   }
@@ -162,7 +162,7 @@ export class FetchSessionCache {
   private discard(session: FetchSession): void {
     if (session.id === 0) this.byConnection.delete(session.peerId);
     else this.sessions.delete(session.id);
-    session.countIn(undefined);
+    session.trackUsageIn(undefined);
     if (!session.isFetching) session.unsubscribe();
   }
 

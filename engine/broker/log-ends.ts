@@ -10,7 +10,7 @@ import type { Request } from './request.ts';
 import type { BrokerServices } from './services.ts';
 
 /** A request for one partition's high watermark. Each partition appears only once. */
-export interface OffsetEndRequest {
+export interface EndOffsetRequest {
   readonly topic: string;
   readonly partition: number;
   onResponse(errorCode: number, offset: number): void;
@@ -24,12 +24,12 @@ const timeoutMs = 30_000;
 export function findLogEnds(
   services: BrokerServices,
   request: Request,
-  requests: readonly OffsetEndRequest[],
+  requests: readonly EndOffsetRequest[],
   done: () => void,
 ): void {
   const { topics, partitions } = services;
   const items: OwnerItem<ListOffsetsItem, ListOffsetsResult>[] = [];
-  const elsewhere: (OffsetEndRequest & { readonly leader: NodeId })[] = [];
+  const elsewhere: (EndOffsetRequest & { readonly leader: NodeId })[] = [];
   for (const request of requests) {
     const topicRow = topics.findByNameString(request.topic);
     const place = locatePartition(services, topicRow, request.partition);
@@ -57,7 +57,7 @@ export function findLogEnds(
 function askLeader(
   services: BrokerServices,
   leader: NodeId,
-  requests: readonly OffsetEndRequest[],
+  requests: readonly EndOffsetRequest[],
   done: () => void,
 ): void {
   const topics = Array.from(

@@ -9,12 +9,12 @@ export type ResponseSteps<T> = Iterator<unknown, T, undefined>;
  */
 export class LongResponses {
   /** Calls `next` in a later turn. */
-  private readonly later: (next: () => void) => void;
+  private readonly defer: (next: () => void) => void;
   private isBuilding = false;
   private readonly waiting = new Map<Peer, () => void>();
 
   constructor(later: (next: () => void) => void) {
-    this.later = later;
+    this.defer = later;
   }
 
   /** Whether `make` may be called now. If another response is being built, `begin` is called when that finishes. */
@@ -29,7 +29,7 @@ export class LongResponses {
    */
   make<T>(request: Request, steps: ResponseSteps<T>, done: (made: T) => void, failed: (error: unknown) => void): void {
     this.isBuilding = true;
-    this.later(() => {
+    this.defer(() => {
       if (!isDone(request, steps, done, failed)) {
         this.make(request, steps, done, failed);
         return;

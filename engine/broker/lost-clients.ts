@@ -54,11 +54,11 @@ export class LostClients {
   started({ api, peer, clientId, identity }: Request): void {
     if (requests.includes(api.key)) return;
     peer.hasArrived = true;
-    Atomics.store(this.known, placeOf(identity.host, clientId), 1);
+    Atomics.store(this.known, slotOf(identity.host, clientId), 1);
   }
 
   /** Records a Metadata request for these topics. A negative row means an unknown topic. */
-  askedForTopics(rows: Iterable<TopicRow>, context: Request, services: LostClientServices): void {
+  onTopicsRequested(rows: Iterable<TopicRow>, context: Request, services: LostClientServices): void {
     if (context.peer.hasArrived === false && leadsAll(rows, services)) this.directedHere(context, services);
   }
 
@@ -73,7 +73,7 @@ export class LostClients {
     }
     peer.asking.count += 1;
     if (peer.asking.count !== limits.requests) return;
-    const place = placeOf(host, clientId);
+    const place = slotOf(host, clientId);
     if (Atomics.exchange(this.known, place, 1) === 1) return;
     const own = services.cluster().brokers.find(({ id }) => id === services.nodeId);
     const address = own && endpointOf(own, listenerName);
@@ -86,7 +86,7 @@ export class LostClients {
   }
 }
 
-function placeOf(host: string, clientId: string | null): number {
+function slotOf(host: string, clientId: string | null): number {
   return textHash(`${host}\n${clientId ?? ''}`) % limits.clients;
 }
 

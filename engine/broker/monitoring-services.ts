@@ -1,6 +1,6 @@
 import type { BrokerLoad } from '../protocol/load-report.ts';
 import type { TierStatusResponse } from '../protocol/tier-report.ts';
-import type { ReadPosition, Unread } from '../protocol/unread-times.ts';
+import type { ReadPosition, UnreadInfo } from '../protocol/unread-times.ts';
 import type { ClientTelemetry } from './client-telemetry.ts';
 import type { TrafficCounts } from './traffic-counts.ts';
 
@@ -20,5 +20,5 @@ export interface MonitoringServices {
    * For each position, the end offset and the timestamp of the first unread record, or an error code. This node must
    * lead the partitions.
    */
-  unreadHere(positions: readonly ReadPosition[], onResponse: (unread: readonly (Unread | number)[]) => void): void;
+  localUnread(positions: readonly ReadPosition[], onResponse: (unread: readonly (UnreadInfo | number)[]) => void): void;
 }

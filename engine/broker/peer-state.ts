@@ -1,5 +1,5 @@
 /** What authentication, client telemetry and the detection of lost clients store in a `Peer`. */
-import type { WantedMetrics } from './client-subscriptions.ts';
+import type { RequestedMetrics } from './client-subscriptions.ts';
 
 /** The response to the client's last message. */
 export type AuthenticationResult =
@@ -18,7 +18,7 @@ export interface AuthenticatedSession {
   readonly renewableAtMs: number;
 }
 
-export interface TelemetryInstance extends WantedMetrics {
+export interface TelemetryInstance extends RequestedMetrics {
   readonly id: string;
   readonly subscriptionId: number;
   askedAtMs: number;

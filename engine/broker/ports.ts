@@ -1,4 +1,4 @@
-import { added, nothingAdded } from '../base/added.ts';
+import { appended, emptyList } from '../base/appended.ts';
 import type { FetchReader } from '../base/fetch-reader.ts';
 import {
   newProduceEntry,
@@ -22,9 +22,9 @@ export abstract class ProduceCall {
    * `produceEntryWords` words for each entry (engine/base/produce-entry.ts). A plain array, because most requests have
    * one entry.
    */
-  words: number[] = nothingAdded();
+  words: number[] = emptyList();
   /** The thread that owns each entry's partition. */
-  shards: number[] = nothingAdded();
+  shards: number[] = emptyList();
   count = 0;
   /** Batches whose bytes are still needed, and batches without a result. */
   private unwritten = 0;
@@ -56,7 +56,7 @@ export abstract class ProduceCall {
     const entry = newProduceEntry(row, topicGeneration, from, length);
     if (index === 0) this.words = entry;
     else this.words.push(...entry);
-    this.shards = added(this.shards, shard);
+    this.shards = appended(this.shards, shard);
     this.count += 1;
     this.unwritten += 1;
     this.remaining += 1;

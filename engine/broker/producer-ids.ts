@@ -14,7 +14,7 @@ export interface ProducerIdBlock {
 export type BlockSource = (onResponse: (block: ProducerIdBlock) => void) => void;
 
 /** The id is valid only if the error code is 0. */
-export type IdTaken = (errorCode: number, producerId: bigint) => void;
+export type ProducerIdCallback = (errorCode: number, producerId: bigint) => void;
 
 /** How long a request for an id waits for the controller; after that its client must ask again. */
 const waitMs = 5_000;
@@ -29,12 +29,12 @@ export class ProducerIds {
   private readonly source: BlockSource;
   private readonly clock: Clock;
   private nextId = 0n;
-  private left = 0;
-  private reserve: ProducerIdBlock | undefined;
+  private remaining = 0;
+  private nextBlock: ProducerIdBlock | undefined;
   private prefetchBelow = 0;
-  private isAsking = false;
+  private isRequestInFlight = false;
   private isResponseStale = false;
-  private waiting: IdTaken[] = [];
+  private waiting: ProducerIdCallback[] = [];
   private timer: Timer | undefined;
 
   constructor(source: BlockSource, clock: Clock) {
@@ -46,13 +46,13 @@ export class ProducerIds {
    * Calls back at once if an id is available. COORDINATOR_LOAD_IN_PROGRESS: none is available, and the client should
    * retry.
    */
-  take(taken: IdTaken): void {
-    if (this.left === 0) this.useReserve();
-    if (this.left > 0) {
+  take(taken: ProducerIdCallback): void {
+    if (this.remaining === 0) this.useNextBlock();
+    if (this.remaining > 0) {
       const id = this.nextId;
       this.nextId += 1n;
-      this.left -= 1;
-      if (this.left <= this.prefetchBelow) this.ask();
+      this.remaining -= 1;
+      if (this.remaining <= this.prefetchBelow) this.requestBlock();
       taken(0, id);
       return;
     }
@@ -62,27 +62,27 @@ export class ProducerIds {
     }
     this.waiting.push(taken);
     this.timer ??= this.clock.schedule(waitMs, () => this.failWaiting());
-    this.ask();
+    this.requestBlock();
   }
 
   /** Discards all blocks requested so far, including one that is still in flight. */
   discard(): void {
-    this.left = 0;
-    this.reserve = undefined;
-    this.isResponseStale = this.isAsking;
+    this.remaining = 0;
+    this.nextBlock = undefined;
+    this.isResponseStale = this.isRequestInFlight;
   }
 
-  private ask(): void {
-    if (this.isAsking || this.reserve !== undefined) return;
-    this.isAsking = true;
-    this.source((block) => this.received(block));
+  private requestBlock(): void {
+    if (this.isRequestInFlight || this.nextBlock !== undefined) return;
+    this.isRequestInFlight = true;
+    this.source((block) => this.onBlock(block));
   }
 
-  private received(block: ProducerIdBlock): void {
-    this.isAsking = false;
+  private onBlock(block: ProducerIdBlock): void {
+    this.isRequestInFlight = false;
     if (this.isResponseStale) {
       this.isResponseStale = false;
-      this.ask();
+      this.requestBlock();
       return;
     }
     if (block.errorCode !== 0) {
@@ -90,19 +90,19 @@ export class ProducerIds {
       return;
     }
     assert(block.count > 0 && block.firstId >= 0n, 'producer ids: an empty block');
-    this.reserve = block;
+    this.nextBlock = block;
     const waiting = this.waiting;
     this.stopWaiting();
     // A block may have fewer ids than there are waiting requests; the others wait for the next one.
     for (const taken of waiting) this.take(taken);
   }
 
-  private useReserve(): void {
-    if (this.reserve === undefined) return;
-    const { firstId, count } = this.reserve;
-    this.reserve = undefined;
+  private useNextBlock(): void {
+    if (this.nextBlock === undefined) return;
+    const { firstId, count } = this.nextBlock;
+    this.nextBlock = undefined;
     this.nextId = firstId;
-    this.left = count;
+    this.remaining = count;
     this.prefetchBelow = count - Math.ceil(count * prefetchAt);
   }
 

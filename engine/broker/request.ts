@@ -2,13 +2,13 @@ import { type Releases, type Sendable, sendableBytes } from '../base/transport.t
 import type { ApiRow } from '../protocol/api-table.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import type { Reader } from '../protocol/reader.ts';
-import { decodeRepeated } from '../protocol/utf8.ts';
+import { decodeInterned } from '../protocol/utf8.ts';
 import { Writer } from '../protocol/writer.ts';
 import { type Access, freeAccess } from '../security/access.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
-import type { FetchHome } from './fetch-home.ts';
+import type { FetchAffinity } from './fetch-affinity.ts';
 import type { AuthenticatedSession, AuthenticationResult, DiscoveryCount, TelemetryInstance } from './peer-state.ts';
 
 /** A request frame and the means to respond to it: the part of engine/net's Exchange that the broker uses. */
@@ -76,7 +76,7 @@ export interface Peer {
   clientSoftwareVersion: string;
   telemetry?: TelemetryInstance | undefined;
   /** Tracks which shards own the fetched records. Absent if connections never move between shards. */
-  home?: FetchHome | undefined;
+  home?: FetchAffinity | undefined;
   /** The client has sent a request other than for discovery: see LostClients. */
   hasArrived?: boolean;
   asking?: DiscoveryCount | undefined;
@@ -203,7 +203,7 @@ export function readRequestHeader(reader: Reader): RequestHeader {
 export function readClientId(reader: Reader, headerVersion: number): string | null {
   if (headerVersion === 0) return null;
   const length = reader.skipString(false, true);
-  const clientId = length < 0 ? null : decodeRepeated(reader.bytesRead, reader.position - length, reader.position);
+  const clientId = length < 0 ? null : decodeInterned(reader.bytesRead, reader.position - length, reader.position);
   if (headerVersion >= 2) reader.skipTags();
   return clientId;
 }

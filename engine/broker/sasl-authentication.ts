@@ -30,7 +30,7 @@ export class Authentication implements SaslAuthentication {
   private readonly server: SaslServer;
   private readonly listener: SaslListener;
   /** The mechanism of the session that is being re-authenticated; undefined for the first authentication. */
-  private readonly renewed: string | undefined;
+  private readonly previousMechanism: string | undefined;
 
   constructor(
     services: AuthenticationServices,
@@ -43,7 +43,7 @@ export class Authentication implements SaslAuthentication {
     this.server = server;
     this.takesFrames = takesFrames;
     this.listener = services.sasl.of(peer.identity.listenerName);
-    this.renewed = peer.saslSession?.mechanism;
+    this.previousMechanism = peer.saslSession?.mechanism;
     this.begunAtMs = services.clock.monotonicMs();
   }
 
@@ -53,7 +53,7 @@ export class Authentication implements SaslAuthentication {
 
   /** Another request arrived before authentication was complete. */
   interrupt(requestName: string, exchange: ExchangePort, respond: () => void): void {
-    this.refuse(`${requestName} arrived during authentication`, '', exchange, respond);
+    this.reject(`${requestName} arrived during authentication`, '', exchange, respond);
   }
 
   /** Takes a message, whose bytes must not change afterwards. Failures are delayed, to slow down password guessing. */
@@ -99,7 +99,7 @@ export class Authentication implements SaslAuthentication {
     onResponse: (response: AuthenticationResult) => void,
   ): void {
     if (step.kind === 'challenge') onResponse({ kind: 'response', bytes: step.bytes, sessionMs: 0 });
-    else if (step.kind === 'refused') this.refuse(step.reason, step.told ?? this.plainError, exchange, onResponse);
+    else if (step.kind === 'refused') this.reject(step.reason, step.told ?? this.genericError, exchange, onResponse);
     else this.finish(step, exchange, onResponse);
   }
 
@@ -108,31 +108,31 @@ export class Authentication implements SaslAuthentication {
     exchange: ExchangePort,
     onResponse: (response: AuthenticationResult) => void,
   ): void {
-    const { peer, services, mechanism, renewed } = this;
+    const { peer, services, mechanism, previousMechanism } = this;
     const { principal, expiresAtMs } = session;
     const old = peer.identity.principal;
-    if (renewed !== undefined && mechanism !== renewed) {
-      const text = `SASL mechanism '${mechanism}' requested by client is not supported for re-authentication of mechanism '${renewed}'`;
-      this.refuse(text, text, exchange, onResponse);
+    if (previousMechanism !== undefined && mechanism !== previousMechanism) {
+      const text = `SASL mechanism '${mechanism}' requested by client is not supported for re-authentication of mechanism '${previousMechanism}'`;
+      this.reject(text, text, exchange, onResponse);
       return;
     }
-    if (renewed !== undefined && (old.name !== principal.name || old.type !== principal.type)) {
+    if (previousMechanism !== undefined && (old.name !== principal.name || old.type !== principal.type)) {
       const text = `Cannot change principals during re-authentication from ${old.type}.${old.name}: ${principal.type}.${principal.name}`;
-      this.refuse(text, text, exchange, onResponse);
+      this.reject(text, text, exchange, onResponse);
       return;
     }
     const maxMs = this.listener.maxSessionMs(mechanism);
-    const leftMs = expiresAtMs === undefined ? Number.POSITIVE_INFINITY : expiresAtMs - services.clock.wallMs();
-    const sessionMs = Math.max(0, Math.min(leftMs, maxMs > 0 ? maxMs : Number.POSITIVE_INFINITY));
+    const remainingMs = expiresAtMs === undefined ? Number.POSITIVE_INFINITY : expiresAtMs - services.clock.wallMs();
+    const sessionMs = Math.max(0, Math.min(remainingMs, maxMs > 0 ? maxMs : Number.POSITIVE_INFINITY));
     const endsAtMs = services.clock.monotonicMs() + sessionMs;
-    const earliestMs = this.begunAtMs + (renewed === undefined ? 0 : 1000);
+    const earliestMs = this.begunAtMs + (previousMechanism === undefined ? 0 : 1000);
     const renewableAtMs = endsAtMs === Number.POSITIVE_INFINITY ? endsAtMs : earliestMs;
     peer.saslSession = { mechanism, endsAtMs, renewableAtMs };
     peer.authentication = undefined;
     peer.identity = { ...peer.identity, principal };
     peer.isAuthenticated = true;
     services.count('authentications');
-    const event = renewed === undefined ? 'a client has authenticated' : 'a client has re-authenticated';
+    const event = previousMechanism === undefined ? 'a client has authenticated' : 'a client has re-authenticated';
     services.logger.debug({ client: peer.identity.host, principal: principalText(principal), mechanism }, event);
     onResponse({
       kind: 'response',
@@ -141,12 +141,12 @@ export class Authentication implements SaslAuthentication {
     });
   }
 
-  private get plainError(): string {
-    const what = this.renewed === undefined ? 'authentication' : 're-authentication';
+  private get genericError(): string {
+    const what = this.previousMechanism === undefined ? 'authentication' : 're-authentication';
     return `Authentication failed during ${what} due to invalid credentials with SASL mechanism ${this.mechanism}`;
   }
 
-  private refuse(
+  private reject(
     reason: string,
     message: string,
     exchange: ExchangePort,

@@ -96,7 +96,7 @@ export function describePartition(
   const leader = words[partitionColumn.leader]!;
   const replicas = words[partitionColumn.replicas]!;
   return {
-    errorCode: leaderCode(leader, reachability),
+    errorCode: leaderError(leader, reachability),
     partitionIndex,
     leaderId: reachable.has(leader) ? leader : -1,
     leaderEpoch: words[partitionColumn.leaderEpoch]!,
@@ -123,7 +123,7 @@ export function describePartitions(
   return described;
 }
 
-function leaderCode(leader: number, { alive, reachable, unreachableCode }: Reachability): number {
+function leaderError(leader: number, { alive, reachable, unreachableCode }: Reachability): number {
   if (!alive.has(leader)) return errorCode.LEADER_NOT_AVAILABLE;
   return reachable.has(leader) ? errorCode.NONE : unreachableCode;
 }

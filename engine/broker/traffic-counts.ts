@@ -16,7 +16,7 @@ export const trafficLimits = {
   silentMs: 60_000,
 } as const;
 
-type Counting<T> = { -readonly [Key in keyof T]: T[Key] };
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 interface CountedPartition {
   readonly row: PartitionRow;
@@ -38,9 +38,9 @@ interface PartitionCount {
 /** Bytes by partition and by client, for the connections of one shard. */
 export class TrafficCounts {
   private readonly byRow = new Map<PartitionRow, PartitionCount>();
-  private readonly byClient = new Map<string, { readonly counts: Counting<ClientTraffic>; seenAtMs: number }>();
+  private readonly byClient = new Map<string, { readonly counts: Mutable<ClientTraffic>; seenAtMs: number }>();
   private readonly others = { user: '', clientId: '(others)', host: '', bytesIn: 0, bytesOut: 0, requests: 0 };
-  private lookedAtMs = Number.NEGATIVE_INFINITY;
+  private sweptAtMs = Number.NEGATIVE_INFINITY;
 
   /** `words`: the entries of the request's batches. */
   countProduce(request: Request, results: readonly ProducedPartition[], words: readonly number[]): void {
@@ -73,12 +73,12 @@ export class TrafficCounts {
     }
   }
 
-  private countRequest({ identity, clientId: wholeId, exchange }: Request): Counting<ClientTraffic> {
+  private countRequest({ identity, clientId: wholeId, exchange }: Request): Mutable<ClientTraffic> {
     const { principal, host } = identity;
     const clientId = (wholeId ?? '').slice(0, trafficLimits.clientIdLength);
     const key = `${host} ${principal.name.length} ${principal.name} ${clientId}`;
     let known = this.byClient.get(key);
-    if (known === undefined && this.hasRoom(exchange.receivedAtMs)) {
+    if (known === undefined && this.hasCapacity(exchange.receivedAtMs)) {
       known = { counts: { user: principal.name, clientId, host, bytesIn: 0, bytesOut: 0, requests: 0 }, seenAtMs: 0 };
       this.byClient.set(key, known);
     }
@@ -89,7 +89,7 @@ export class TrafficCounts {
   }
 
   private countBytes(
-    client: Counting<ClientTraffic>,
+    client: Mutable<ClientTraffic>,
     { row, topicGeneration }: CountedPartition,
     direction: 'bytesIn' | 'bytesOut',
     bytes: number,
@@ -122,9 +122,9 @@ export class TrafficCounts {
     return found;
   }
 
-  private hasRoom(nowMs: number): boolean {
-    if (this.byClient.size >= trafficLimits.clients && nowMs - this.lookedAtMs >= 1000) {
-      this.lookedAtMs = nowMs;
+  private hasCapacity(nowMs: number): boolean {
+    if (this.byClient.size >= trafficLimits.clients && nowMs - this.sweptAtMs >= 1000) {
+      this.sweptAtMs = nowMs;
       for (const [key, { seenAtMs }] of this.byClient) {
         if (nowMs - seenAtMs >= trafficLimits.silentMs) this.byClient.delete(key);
       }

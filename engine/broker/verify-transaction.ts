@@ -48,14 +48,14 @@ export function verifyTransaction(
     onResponse(codesFor(topics, errorCode.NONE), askedAtMs);
     return;
   }
-  ask(services, request, participant, topics, (codes) => {
+  callCoordinator(services, request, participant, topics, (codes) => {
     // Adding a partition may have waited for the previous transaction to end. If the new one ends before the batch
     // arrives, the batch has an old epoch, and is fenced.
     onResponse(codes, participant.adds ? services.sharedMs() : askedAtMs);
   });
 }
 
-function ask(
+function callCoordinator(
   services: BrokerServices,
   request: Request,
   participant: TransactionParticipant,

@@ -13,7 +13,7 @@ import {
   StoreError,
   type UnfinishedUpload,
 } from '../base/object-store.ts';
-import { FileCalls, hasCode, unless } from './file-calls.ts';
+import { FileCalls, hasCode, nullOnCodes } from './file-calls.ts';
 import { checkKey, checkPrefix, keyProblem } from './object-keys.ts';
 import { boundsOf, sizeOf, split } from './pieces.ts';
 import { untilStopped } from './stopping.ts';
@@ -52,7 +52,7 @@ export class DirectoryStore implements ObjectStore {
     const call = <T>(work: () => Promise<T>) => this.writes.run(what, signal, work);
     const discard = async (opened: FileHandle) => {
       await opened.close();
-      await unless(unlink(partial), 'ENOENT');
+      await nullOnCodes(unlink(partial), 'ENOENT');
     };
     const file = await this.writes.run(what, signal, () => this.create(partial), discard);
     let sizeBytes = 0;
@@ -89,7 +89,7 @@ export class DirectoryStore implements ObjectStore {
     const path = this.pathOf(key);
     const what = `Reading ${path}`;
     const [start, wantedEnd] = boundsOf(range);
-    const opening = async () => (await unless(open(path, 'r'), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
+    const opening = async () => (await nullOnCodes(open(path, 'r'), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
     const file = await this.reads.run(what, signal, opening, async (late) => await late?.close());
     if (file === null) throw new StoreError('missing', `${path} does not exist`);
     try {
@@ -156,7 +156,7 @@ export class DirectoryStore implements ObjectStore {
 
   /** Distinguishes a missing object from a missing root directory. */
   private async checkRoot(): Promise<null> {
-    const found = await unless(stat(this.root), 'ENOENT');
+    const found = await nullOnCodes(stat(this.root), 'ENOENT');
     if (found === null ? this.createsRoot : found.isDirectory()) return null;
     if (found === null) throw new StoreError('unreachable', `The directory ${this.root} does not exist`);
     throw new StoreError('refused', `${this.root} is not a directory`);
@@ -164,31 +164,31 @@ export class DirectoryStore implements ObjectStore {
 
   private async create(path: string): Promise<FileHandle> {
     for (let tryCount = 1; ; tryCount++) {
-      const file = await unless(open(path, 'wx'), 'ENOENT');
+      const file = await nullOnCodes(open(path, 'wx'), 'ENOENT');
       if (file !== null) return file;
       if (tryCount === createTryCount) throw new StoreError('unreachable', `${dirname(path)} does not stay`);
       await this.checkRoot();
-      await unless(makeDirectories(dirname(path)), 'ENOENT');
+      await nullOnCodes(makeDirectories(dirname(path)), 'ENOENT');
     }
   }
 
   private describe(key: string, signal: StopSignal | undefined): Promise<ObjectInfo | null> {
     const path = join(this.root, key);
     return this.reads.run(`Checking ${path}`, signal, async () => {
-      const found = (await unless(stat(path), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
+      const found = (await nullOnCodes(stat(path), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
       return found?.isFile() ? { key, sizeBytes: found.size, modifiedMs: Math.floor(found.mtimeMs) } : null;
     });
   }
 
   private remove(path: string, signal: StopSignal | undefined): Promise<void> {
     return this.writes.run(`Deleting ${path}`, signal, async () => {
-      if ((await unless(unlink(path), 'ENOENT', 'ENOTDIR')) === null) await this.checkRoot();
+      if ((await nullOnCodes(unlink(path), 'ENOENT', 'ENOTDIR')) === null) await this.checkRoot();
       let directory = dirname(path);
       const stays = ['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EBUSY', 'EACCES'];
-      while (directory !== this.root && (await unless(rmdir(directory), ...stays)) !== null) {
+      while (directory !== this.root && (await nullOnCodes(rmdir(directory), ...stays)) !== null) {
         directory = dirname(directory);
       }
-      await unless(syncDirectory(directory), 'ENOENT', 'ENOTDIR');
+      await nullOnCodes(syncDirectory(directory), 'ENOENT', 'ENOTDIR');
     });
   }
 
@@ -202,7 +202,9 @@ export class DirectoryStore implements ObjectStore {
     checkPrefix(prefix);
     const path = join(this.root, directory);
     const entries = await this.reads.run(`Listing ${path}`, signal, async () => {
-      return (await unless(readdir(path, { withFileTypes: true }), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot());
+      return (
+        (await nullOnCodes(readdir(path, { withFileTypes: true }), 'ENOENT', 'ENOTDIR')) ?? (await this.checkRoot())
+      );
     });
     const names = (entries ?? [])
       // The root of a volume has lost+found, which only the superuser may read.

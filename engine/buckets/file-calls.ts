@@ -25,7 +25,7 @@ export function hasCode(error: unknown, ...codes: string[]): boolean {
 }
 
 /** Returns null if `work` fails with one of the error codes. */
-export async function unless<T>(work: Promise<T>, ...codes: string[]): Promise<T | null> {
+export async function nullOnCodes<T>(work: Promise<T>, ...codes: string[]): Promise<T | null> {
   try {
     return await work;
   } catch (error) {
@@ -37,10 +37,10 @@ export async function unless<T>(work: Promise<T>, ...codes: string[]): Promise<T
 export class FileCalls {
   private freeCount: number;
   private readonly waiting = new Set<() => void>();
-  private readonly limitMs: number;
+  private readonly timeoutMs: number;
 
   constructor(parallelCount: number, limitMs = defaultLimitMs) {
-    this.limitMs = limitMs;
+    this.timeoutMs = limitMs;
     this.freeCount = parallelCount;
   }
 
@@ -53,10 +53,10 @@ export class FileCalls {
   ): Promise<T> {
     checkSignal(signal, what);
     if (this.freeCount > 0) this.freeCount--;
-    else await this.turn(what, signal);
+    else await this.acquire(what, signal);
     const work = call().finally(() => this.release());
     try {
-      return await this.inTime(work, signal, what);
+      return await this.withTimeout(work, signal, what);
     } catch (error) {
       if (undo !== undefined) void Promise.allSettled([work.then(undo)]);
       if (error instanceof StoreError) throw error;
@@ -65,10 +65,10 @@ export class FileCalls {
     }
   }
 
-  private async inTime<T>(work: Promise<T>, signal: StopSignal | undefined, what: string): Promise<T> {
+  private async withTimeout<T>(work: Promise<T>, signal: StopSignal | undefined, what: string): Promise<T> {
     const { promise: late, reject } = Promise.withResolvers<never>();
-    const fail = () => reject(new StoreError('unreachable', `${what} failed: no response for ${this.limitMs} ms`));
-    const timer = setTimeout(fail, this.limitMs);
+    const fail = () => reject(new StoreError('unreachable', `${what} failed: no response for ${this.timeoutMs} ms`));
+    const timer = setTimeout(fail, this.timeoutMs);
     try {
       return await untilStopped(Promise.race([work, late]), signal, what);
     } finally {
@@ -76,11 +76,11 @@ export class FileCalls {
     }
   }
 
-  private async turn(what: string, signal: StopSignal | undefined): Promise<void> {
+  private async acquire(what: string, signal: StopSignal | undefined): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.waiting.add(resolve);
     try {
-      await this.inTime(promise, signal, what);
+      await this.withTimeout(promise, signal, what);
     } catch (error) {
       // The permit may have been granted at the same moment.
       if (!this.waiting.delete(resolve)) this.release();

@@ -2,21 +2,21 @@
 import type { ObjectStore, StopSignal } from '../base/object-store.ts';
 import type { SegmentContent, SegmentDescription, StoredSegment } from '../base/segment-store.ts';
 import { BucketSegments } from './bucket-segments.ts';
-import { exactly } from './pieces.ts';
+import { withExactSize } from './pieces.ts';
 import { endings, mainKeyOf } from './segment-keys.ts';
 
 export class LocalLayout extends BucketSegments {
-  private readonly deletes: boolean;
+  private readonly isDeleteEnabled: boolean;
 
   /** `objects` is the directory that Apache's key `dir` names. `deletes` is its `delete.enable`. */
   constructor(objects: ObjectStore, options: { readonly prefix?: string; readonly deletes?: boolean } = {}) {
     super('local', objects, options.prefix ?? 'kafka-tiered-storage/', null);
-    this.deletes = options.deletes ?? true;
+    this.isDeleteEnabled = options.deletes ?? true;
   }
 
   async copy(segment: SegmentDescription, content: SegmentContent, signal?: StopSignal): Promise<null> {
     const stem = this.prefix + mainKeyOf('local', segment);
-    const log = exactly(content.log, segment.sizeBytes, `The log for ${mainKeyOf('local', segment)}`);
+    const log = withExactSize(content.log, segment.sizeBytes, `The log for ${mainKeyOf('local', segment)}`);
     // Write the log last. If the log exists, a missing transaction index then means that the segment has none.
     for (const kind of ['transaction', 'offset', 'time', 'leaderEpoch', 'producerSnapshot'] as const) {
       const bytes = content[kind];
@@ -27,6 +27,6 @@ export class LocalLayout extends BucketSegments {
   }
 
   override async delete(segment: StoredSegment, signal?: StopSignal): Promise<void> {
-    if (this.deletes) await super.delete(segment, signal);
+    if (this.isDeleteEnabled) await super.delete(segment, signal);
   }
 }

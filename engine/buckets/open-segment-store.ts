@@ -25,11 +25,15 @@ const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 const minKeyBits = 1296;
 
 /** A broker needs a writable directory. A command uses an existing directory, and creates nothing. */
-type DirectoryNeed = 'writable' | 'existing';
+type DirectoryRequirement = 'writable' | 'existing';
 
-type Backend = (storage: BucketSettings, env: Variables, need: DirectoryNeed) => ObjectStore | Promise<ObjectStore>;
+type Backend = (
+  storage: BucketSettings,
+  env: Variables,
+  need: DirectoryRequirement,
+) => ObjectStore | Promise<ObjectStore>;
 
-function absent(instead: string): Backend {
+function unsupportedBackend(instead: string): Backend {
   return (storage) => {
     throw storage.error('backend.class', `names a store that Millrace does not support. ${instead}`);
   };
@@ -45,11 +49,13 @@ const backends = new Map<string, Backend>([
   [directoryBackend, (storage, _, need) => openDirectory(storage, 'root', '', need)],
   [
     `${backendPackage}gcs.GcsStorage`,
-    absent(`Use ${s3Backend} with s3.endpoint.url=https://storage.googleapis.com and an HMAC key.`),
+    unsupportedBackend(`Use ${s3Backend} with s3.endpoint.url=https://storage.googleapis.com and an HMAC key.`),
   ],
   [
     `${backendPackage}azure.AzureBlobStorage`,
-    absent(`Use ${s3Backend} with an S3 gateway in front of the container, or ${directoryBackend} with a mount of it.`),
+    unsupportedBackend(
+      `Use ${s3Backend} with an S3 gateway in front of the container, or ${directoryBackend} with a mount of it.`,
+    ),
   ],
 ]);
 
@@ -57,7 +63,7 @@ const backends = new Map<string, Backend>([
 export async function openSegmentStore(
   properties: ReadonlyMap<string, string>,
   env: Variables = process.env,
-  need: DirectoryNeed = 'writable',
+  need: DirectoryRequirement = 'writable',
 ): Promise<SegmentStore> {
   const broker = new BucketSettings(properties, '');
   const settings = BucketSettings.ofBroker(properties);
@@ -71,7 +77,7 @@ export async function openSegmentStore(
   return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage', need), { deletes });
 }
 
-function openDirectory(settings: BucketSettings, key: string, made: string, need: DirectoryNeed): ObjectStore {
+function openDirectory(settings: BucketSettings, key: string, made: string, need: DirectoryRequirement): ObjectStore {
   const root = settings.required(key);
   try {
     if (made !== '' && need === 'writable') mkdirSync(join(root, made), { recursive: true });
@@ -86,7 +92,7 @@ function openDirectory(settings: BucketSettings, key: string, made: string, need
   return new DirectoryStore(root);
 }
 
-async function openAiven(settings: BucketSettings, env: Variables, need: DirectoryNeed): Promise<SegmentStore> {
+async function openAiven(settings: BucketSettings, env: Variables, need: DirectoryRequirement): Promise<SegmentStore> {
   if ((settings.text('segment.format')?.toLowerCase() ?? 'kafka') !== 'kafka') {
     throw settings.error('segment.format', 'must be kafka: Millrace writes no Iceberg tables');
   }

@@ -37,7 +37,7 @@ export async function* split(body: Body, sizeAt: (index: number) => number): Asy
 }
 
 /** Passes the body through, and fails with `damaged` unless it has exactly `sizeBytes`. */
-export async function* exactly(body: Body, sizeBytes: number, what: string): ByteStream {
+export async function* withExactSize(body: Body, sizeBytes: number, what: string): ByteStream {
   let seenBytes = 0;
   for await (const piece of piecesOf(body)) {
     seenBytes += piece.length;

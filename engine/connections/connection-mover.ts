@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../base/clock.ts';
 import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { connectionMoveLimits as moveLimits } from '../base/move-limits.ts';
-import { FetchHome } from '../broker/fetch-home.ts';
+import { FetchAffinity } from '../broker/fetch-affinity.ts';
 import { stopShareFetch } from '../broker/share/open-session.ts';
 import type { ConnectionCounts } from '../net/connection-counts.ts';
 import { type ConnectionMoves, type MovedConnection, movedPeer } from './moved-connection.ts';
@@ -36,7 +36,7 @@ export class ConnectionMover {
   private readonly pending = new Map<ServedConnection, PendingMove>();
   /** Pending moves that have not begun, oldest first. */
   private readonly queued = new Set<ServedConnection>();
-  private willBegin = false;
+  private isBatchScheduled = false;
 
   constructor(options: ConnectionMoverOptions) {
     this.options = options;
@@ -56,7 +56,7 @@ export class ConnectionMover {
         this.queued.add(connection);
       }
     }
-    if (!this.willBegin) this.startNextBatch();
+    if (!this.isBatchScheduled) this.startNextBatch();
   }
 
   forget(connection: ServedConnection): void {
@@ -71,11 +71,11 @@ export class ConnectionMover {
   }
 
   private startNextBatch(): void {
-    this.willBegin = false;
+    this.isBatchScheduled = false;
     let left = moveLimits.atOnce;
     for (const connection of this.queued) {
       if (left-- === 0) {
-        this.willBegin = true;
+        this.isBatchScheduled = true;
         this.options.moves.defer(() => this.startNextBatch());
         return;
       }
@@ -117,7 +117,7 @@ export class ConnectionMover {
 
   private transfer(connection: ServedConnection, to: number, isCommanded: boolean): void {
     const { moves, clock, logger, left } = this.options;
-    const { peer, lastActiveMs, turnAtMs, mutedUntilMs } = connection;
+    const { peer, lastActiveMs, throttledUntilMs, mutedUntilMs } = connection;
     const { remoteAddress: address } = connection.transport;
     const taken = connection.detach();
     if (taken === null) {
@@ -134,7 +134,7 @@ export class ConnectionMover {
       sessions: moves.takeSessions(peer),
       received: taken.received,
       lastActiveMs: lastActiveMs + aheadMs,
-      turnAtMs: turnAtMs + aheadMs,
+      throttledUntilMs: throttledUntilMs + aheadMs,
       mutedUntilMs: mutedUntilMs === 0 ? notMuted : mutedUntilMs + aheadMs,
     };
     moves.give({ offer: taken.offer, address, listener: peer.identity.listenerName, to, moved });
@@ -151,10 +151,10 @@ export class ConnectionMover {
     connection.isSecured = true;
     peer.isAuthenticated = true;
     const staysMs = moved.isCommanded ? moveLimits.staysMs : limits.homeForMs;
-    peer.home = new FetchHome(moves.self, moves.shards, nowMs + staysMs);
+    peer.home = new FetchAffinity(moves.self, moves.shards, nowMs + staysMs);
     moves.adoptSessions(peer, moved.sessions);
     connection.lastActiveMs = moved.lastActiveMs + aheadMs;
-    connection.turnAtMs = moved.turnAtMs + aheadMs;
+    connection.throttledUntilMs = moved.throttledUntilMs + aheadMs;
     if (moved.received.length > 0) {
       connection.reattach(moved.received);
       // Deferred, because the transport has no socket yet.

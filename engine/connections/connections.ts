@@ -5,7 +5,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { Transport, TransportEvents } from '../base/transport.ts';
 import type { Dispatcher } from '../broker/dispatch.ts';
-import { FetchHome } from '../broker/fetch-home.ts';
+import { FetchAffinity } from '../broker/fetch-affinity.ts';
 import { fetchConsumerKey, fetchFollowerKey } from '../metrics/cell-layout.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { Connection, RequestHandler } from '../net/connection.ts';
@@ -119,17 +119,17 @@ export class Connections implements RequestHandler {
 
   /** Counts a new connection, unless a limit is exceeded. */
   enter(client: string, listenerName: string): ConnectionAdmission {
-    const entry = this.options.counts.enter(client, this.isOfBrokers(listenerName));
+    const entry = this.options.counts.enter(client, this.isInterBroker(listenerName));
     if (entry === 'served' || entry === 'waits') return entry;
-    this.refused(client, entry);
+    this.onRejected(client, entry);
     return 'refused';
   }
 
-  private isOfBrokers(listenerName: string): boolean {
+  private isInterBroker(listenerName: string): boolean {
     return this.options.isOfBrokers?.(listenerName) ?? false;
   }
 
-  private refused(client: string, limit: ConnectionRejection | 'max.connection.creation.rate'): void {
+  private onRejected(client: string, limit: ConnectionRejection | 'max.connection.creation.rate'): void {
     const { metrics, logger } = this.options;
     metrics.add('refusedConnections', 1);
     const reason = limit === 'open files' ? 'the process has reached its open file limit (ulimit -n)' : limit;
@@ -147,17 +147,17 @@ export class Connections implements RequestHandler {
     const { moves, clock, memory, delayMs } = this.options;
     const { listenerName } = terms;
     const waitMs =
-      moved !== undefined || this.isOfBrokers(listenerName) ? 0 : (delayMs?.(transport.remoteAddress) ?? 0);
+      moved !== undefined || this.isInterBroker(listenerName) ? 0 : (delayMs?.(transport.remoteAddress) ?? 0);
     if (waitMs < 0) {
       this.leave(transport.remoteAddress, entry);
-      this.refused(transport.remoteAddress, 'max.connection.creation.rate');
+      this.onRejected(transport.remoteAddress, 'max.connection.creation.rate');
       return null;
     }
     const connection = new ServedConnection(memory, this, terms);
     connection.transport = transport;
     connection.listenerSettings = terms;
     connection.lastActiveMs = clock.monotonicMs();
-    connection.turnAtMs = connection.lastActiveMs + waitMs;
+    connection.throttledUntilMs = connection.lastActiveMs + waitMs;
     connection.peer = {
       id: this.nextId++,
       identity: initialIdentity(transport, terms),
@@ -168,7 +168,7 @@ export class Connections implements RequestHandler {
       clientSoftwareName: 'unknown',
       clientSoftwareVersion: 'unknown',
       telemetry: undefined,
-      home: moves && new FetchHome(moves.self, moves.shards, 0),
+      home: moves && new FetchAffinity(moves.self, moves.shards, 0),
       hasArrived: false,
       asking: undefined,
       onClose: undefined,
@@ -193,7 +193,7 @@ export class Connections implements RequestHandler {
     this.open.add(connection);
     metrics.connectionOpened(connection.settings.listenerName);
     connection.isServed = true;
-    const waitMs = connection.turnAtMs - clock.monotonicMs();
+    const waitMs = connection.throttledUntilMs - clock.monotonicMs();
     if (waitMs > 0) {
       // The connection stays open and counted. The kernel buffers the client's data until the delay ends.
       connection.hold();
@@ -243,11 +243,11 @@ export class Connections implements RequestHandler {
     if (isMuted) return;
     served.mute();
     const end = (): void => {
-      const leftMs = served.mutedUntilMs - clock.monotonicMs();
+      const remainingMs = served.mutedUntilMs - clock.monotonicMs();
       // Time spent muted does not count as idle.
       served.lastActiveMs = clock.monotonicMs();
-      if (leftMs > 0 && !served.isClosed) {
-        clock.schedule(Math.min(Math.ceil(leftMs), limits.throttledAtOnceMs), end);
+      if (remainingMs > 0 && !served.isClosed) {
+        clock.schedule(Math.min(Math.ceil(remainingMs), limits.throttledAtOnceMs), end);
         return;
       }
       served.mutedUntilMs = 0;
@@ -378,7 +378,7 @@ export class Connections implements RequestHandler {
   private closeExcess(): void {
     const { excess } = this.options.counts;
     if (excess === 0) return;
-    const ofClients = [...this.open].filter(({ settings }) => !this.isOfBrokers(settings.listenerName));
+    const ofClients = [...this.open].filter(({ settings }) => !this.isInterBroker(settings.listenerName));
     ofClients.sort((a, b) => a.lastActiveMs - b.lastActiveMs);
     for (const connection of ofClients.slice(0, excess)) connection.refuse('max.connections was exceeded');
   }

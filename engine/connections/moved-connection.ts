@@ -30,7 +30,7 @@ export interface MovedConnection {
   /** Received bytes that belong to no started request. They begin at a frame's size prefix. */
   readonly received: Uint8Array;
   readonly lastActiveMs: number;
-  readonly turnAtMs: number;
+  readonly throttledUntilMs: number;
   readonly mutedUntilMs: number;
 }
 

@@ -9,7 +9,7 @@ import type { ListenerSettings } from './listener-settings.ts';
 export class ServedConnection extends Connection implements DispatchedConnection {
   peer!: Peer;
   /** Nothing is read from the connection before this time (`max.connection.creation.rate`). */
-  turnAtMs = 0;
+  throttledUntilMs = 0;
   /** The time at which quota throttling ends; 0 if not throttled. */
   mutedUntilMs = 0;
   /** False while the connection waits for a slot (`max.connections`). */

@@ -4,7 +4,7 @@ import type { ImageChanges } from '../metadata/image/states.ts';
 import { apiKey } from '../protocol/api-table.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Authorizer } from '../security/authorizer.ts';
-import type { AnyCheck, AnyChecked } from '../security/checks/check.ts';
+import type { AnyCheck, AnyCheckResult } from '../security/checks/check.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
 import type { Quotas } from '../security/quotas.ts';
@@ -39,7 +39,7 @@ export class Admission {
     this.neededOffset = endOffset - 1;
   }
 
-  imageMoved({ changedRetained }: ImageChanges): void {
+  imageChanged({ changedRetained }: ImageChanges): void {
     const { image, authorizer, quotas } = this.options;
     const { retained } = image.committed;
     const rules = authorizer?.isLoaded === false ? allAcls(retained) : changedAcls(retained, changedRetained);
@@ -48,7 +48,7 @@ export class Admission {
     if (changed !== null) quotas?.apply(changed);
   }
 
-  run(check: AnyCheck, version: number, request: never, identity: Identity): AnyChecked {
+  run(check: AnyCheck, version: number, request: never, identity: Identity): AnyCheckResult {
     const { image, authorizer } = this.options;
     if (authorizer === undefined) return { request };
     if (image.committed.offset < this.neededOffset && !authorizer.isSuperUser(identity)) {
@@ -64,16 +64,16 @@ export class Admission {
     key: number,
     version: number,
     { identity, clientId }: { readonly identity: Identity; readonly clientId: string | null },
-  ): Mutations | undefined {
+  ): MutationQuota | undefined {
     const { quotas } = this.options;
     const strict = strictSince[key];
     if (strict === undefined || quotas?.has('controller_mutation_rate') !== true) return undefined;
-    return new Mutations(quotas, { user: identity.principal.name, clientId: clientId ?? '' }, version >= strict);
+    return new MutationQuota(quotas, { user: identity.principal.name, clientId: clientId ?? '' }, version >= strict);
   }
 }
 
 /** Counts the partitions that a client's request creates or deletes. */
-export class Mutations {
+export class MutationQuota {
   private readonly quotas: Quotas;
   private readonly client: QuotaClient;
   private readonly isStrict: boolean;

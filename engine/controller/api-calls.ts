@@ -36,7 +36,7 @@ interface DecidedApi {
 
 /** Also used for requests whose `timeoutMs` Apache Kafka ignores. */
 const noTimeout = () => Number.POSITIVE_INFINITY;
-const ownTimeout = (request: { readonly timeoutMs: number }) => request.timeoutMs;
+const requestTimeout = (request: { readonly timeoutMs: number }) => request.timeoutMs;
 
 const ofRetryTopics = [
   needs('Read', 'Topic', 'to give it a dead-letter topic'),
@@ -67,7 +67,7 @@ export const decidedApis: readonly DecidedApi[] = [
     ),
     load: async () => {
       const { createTopics, refuseCreateTopics } = await import('./apis/19-create-topics.ts');
-      return { decide: createTopics, refuse: refuseCreateTopics, timeoutMs: ownTimeout };
+      return { decide: createTopics, refuse: refuseCreateTopics, timeoutMs: requestTimeout };
     },
   },
   {
@@ -79,7 +79,7 @@ export const decidedApis: readonly DecidedApi[] = [
     ),
     load: async () => {
       const { deleteTopics, refuseDeleteTopics } = await import('./apis/20-delete-topics.ts');
-      return { decide: deleteTopics, refuse: refuseDeleteTopics, timeoutMs: ownTimeout };
+      return { decide: deleteTopics, refuse: refuseDeleteTopics, timeoutMs: requestTimeout };
     },
   },
   {
@@ -111,7 +111,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: checkedBy(checkCreatePartitions, needs('Alter', 'Topic')),
     load: async () => {
       const { createPartitions, refuseCreatePartitions } = await import('./apis/37-create-partitions.ts');
-      return { decide: createPartitions, refuse: refuseCreatePartitions, timeoutMs: ownTimeout };
+      return { decide: createPartitions, refuse: refuseCreatePartitions, timeoutMs: requestTimeout };
     },
   },
   {
@@ -146,7 +146,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { electLeaders, refuseElectLeaders } = await import('./apis/43-elect-leaders.ts');
-      return { decide: electLeaders, refuse: refuseElectLeaders, timeoutMs: ownTimeout };
+      return { decide: electLeaders, refuse: refuseElectLeaders, timeoutMs: requestTimeout };
     },
   },
   {
@@ -162,7 +162,11 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const found = await import('./apis/45-alter-partition-reassignments.ts');
-      return { decide: found.alterPartitionReassignments, refuse: found.refuseEachReassignment, timeoutMs: ownTimeout };
+      return {
+        decide: found.alterPartitionReassignments,
+        refuse: found.refuseEachReassignment,
+        timeoutMs: requestTimeout,
+      };
     },
   },
   {
@@ -170,7 +174,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: describeCluster,
     load: async () => {
       const { listPartitionReassignments } = await import('./apis/46-list-partition-reassignments.ts');
-      return { decide: listPartitionReassignments, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: listPartitionReassignments, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -194,7 +198,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { alterPartition } = await import('./apis/56-alter-partition.ts');
-      return { decide: alterPartition, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: alterPartition, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -202,7 +206,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { updateFeatures } = await import('./apis/57-update-features.ts');
-      return { decide: updateFeatures, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: updateFeatures, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -210,7 +214,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { registerBroker } = await import('./apis/62-broker-registration.ts');
-      return { decide: registerBroker, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: registerBroker, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -218,7 +222,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { brokerHeartbeat } = await import('./apis/63-broker-heartbeat.ts');
-      return { decide: brokerHeartbeat, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: brokerHeartbeat, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -226,7 +230,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { decideUnregisterBroker } = await import('./apis/64-unregister-broker.ts');
-      return { decide: decideUnregisterBroker, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: decideUnregisterBroker, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -234,7 +238,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { allocateProducerIds } = await import('./apis/67-allocate-producer-ids.ts');
-      return { decide: allocateProducerIds, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: allocateProducerIds, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -242,7 +246,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { registerController } = await import('./apis/70-controller-registration.ts');
-      return { decide: registerController, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: registerController, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -250,7 +254,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: clusterAction,
     load: async () => {
       const { assignReplicasToDirs } = await import('./apis/73-assign-replicas-to-dirs.ts');
-      return { decide: assignReplicasToDirs, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: assignReplicasToDirs, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
   {
@@ -258,7 +262,7 @@ export const decidedApis: readonly DecidedApi[] = [
     authorize: alterCluster,
     load: async () => {
       const { unregisterController } = await import('./apis/94-unregister-controller.ts');
-      return { decide: unregisterController, refuse: refuseWhole, timeoutMs: noTimeout };
+      return { decide: unregisterController, refuse: topLevelError, timeoutMs: noTimeout };
     },
   },
 ];
@@ -282,7 +286,7 @@ export async function loadCall(key: number): Promise<ApiCall | null> {
 }
 
 /** For responses with one error code for the whole request. Fields that a version lacks are not written. */
-function refuseWhole(_request: object, errorCode: number, errorMessage: string | null): object {
+function topLevelError(_request: object, errorCode: number, errorMessage: string | null): object {
   return { throttleTimeMs: 0, errorCode, errorMessage };
 }
 

@@ -51,8 +51,8 @@ export class BrokerFencing {
     const { log, clock, image, awaitingCommit, isActive } = this.#options;
     for (let broker = this.#leaving[0]; broker !== undefined; broker = this.#leaving[0]) {
       const known = image.written.broker(broker.id);
-      const isPart = known?.epoch === broker.epoch && !known.fenced && this.#fencePart(known);
-      if (isPart) break;
+      const isPartial = known?.epoch === broker.epoch && !known.fenced && this.#fencePart(known);
+      if (isPartial) break;
       this.#leaving.shift();
     }
     if (this.#leaving.length === 0) return;
@@ -64,12 +64,12 @@ export class BrokerFencing {
   /** Returns whether there is more to change. */
   #fencePart(broker: BrokerState): boolean {
     try {
-      const isPart = this.#options.appendChanges((changer) => {
+      const isPartial = this.#options.appendChanges((changer) => {
         fenceBroker(changer, broker);
-        return changer.isPart;
+        return changer.isPartial;
       });
       this.#options.sessions.end(broker.id);
-      return isPart;
+      return isPartial;
     } catch (error) {
       // Fencing is retried when the broker's session expires again.
       this.#options.notWritten(error);

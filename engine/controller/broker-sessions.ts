@@ -61,7 +61,7 @@ const none: readonly ImpairedLogDir[] = [];
 export class BrokerSessions implements SessionView {
   readonly #sessions = new Map<NodeId, Session>();
   /** Outlasts a session, because a fenced broker still gets replicas. */
-  readonly #ofApacheKafka = new Set<NodeId>();
+  readonly #apacheKafkaBrokers = new Set<NodeId>();
   readonly #timeoutMs: number;
 
   constructor(timeoutMs: number) {
@@ -70,7 +70,7 @@ export class BrokerSessions implements SessionView {
 
   activate(brokers: Iterable<BrokerState>, nowMs: number): void {
     this.#sessions.clear();
-    this.#ofApacheKafka.clear();
+    this.#apacheKafkaBrokers.clear();
     for (const { id, epoch, fenced } of brokers) if (!fenced) this.#sessions.set(id, this.#newSession(epoch, nowMs));
   }
 
@@ -99,13 +99,13 @@ export class BrokerSessions implements SessionView {
     else if (session.shutdownOffset === -1) session.shutdownOffset = endOffset;
   }
 
-  noteSoftware(id: NodeId, softwareName: string | undefined): void {
-    if (softwareName === 'apache-kafka-java') this.#ofApacheKafka.add(id);
-    else this.#ofApacheKafka.delete(id);
+  recordSoftware(id: NodeId, softwareName: string | undefined): void {
+    if (softwareName === 'apache-kafka-java') this.#apacheKafkaBrokers.add(id);
+    else this.#apacheKafkaBrokers.delete(id);
   }
 
   runsApacheKafka(id: NodeId): boolean {
-    return this.#ofApacheKafka.has(id);
+    return this.#apacheKafkaBrokers.has(id);
   }
 
   impairedLogDirs(id: NodeId): readonly ImpairedLogDir[] {
@@ -160,28 +160,28 @@ export class BrokerSessions implements SessionView {
 
   /** The unfenced broker whose session ended first; null if all are alive. */
   firstExpired(image: WrittenView, nowMs: number): BrokerState | null {
-    const first = this.#firstToEnd(image, nowMs);
-    return first === null || nowMs <= this.#endMs(first, nowMs) ? null : first;
+    const first = this.#firstToExpire(image, nowMs);
+    return first === null || nowMs <= this.#expiryMs(first, nowMs) ? null : first;
   }
 
   /** How long until a session ends if no broker sends anything. */
   msToExpiry(image: WrittenView, nowMs: number): number {
-    const first = this.#firstToEnd(image, nowMs);
+    const first = this.#firstToExpire(image, nowMs);
     if (first === null) return Number.POSITIVE_INFINITY;
-    return Math.max(0, this.#endMs(first, nowMs) - nowMs);
+    return Math.max(0, this.#expiryMs(first, nowMs) - nowMs);
   }
 
-  #firstToEnd(image: WrittenView, nowMs: number): BrokerState | null {
+  #firstToExpire(image: WrittenView, nowMs: number): BrokerState | null {
     let first: BrokerState | null = null;
     for (const [, broker] of image.brokers()) {
       if (broker.fenced) continue;
-      if (first === null || this.#endMs(broker, nowMs) < this.#endMs(first, nowMs)) first = broker;
+      if (first === null || this.#expiryMs(broker, nowMs) < this.#expiryMs(first, nowMs)) first = broker;
     }
     return first;
   }
 
   /** Starts a session if this registration has none yet. */
-  #endMs({ id, epoch }: BrokerState, nowMs: number): number {
+  #expiryMs({ id, epoch }: BrokerState, nowMs: number): number {
     let session = this.#sessions.get(id);
     if (session?.epoch !== epoch) {
       session = this.#newSession(epoch, nowMs);

@@ -11,7 +11,7 @@ import {
   validateGroupConfigs,
   validateTopicConfigs,
 } from '../metadata/config/validate.ts';
-import { isBrokersTopic } from '../metadata/image/states.ts';
+import { isSystemTopic } from '../metadata/image/states.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { BrokerLayers, ConfigRules, CreatedTopicConfig } from './config-rules.ts';
@@ -73,7 +73,7 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
 /** Internal topics cannot be tiered, because brokers load them from local disk. */
 function ownTopicProblem(topic: string, values: ReadonlyMap<string, string>): string | null {
   const isTiered = values.get('remote.storage.enable')?.trim().toLowerCase() === 'true';
-  return isBrokersTopic(topic) && isTiered
+  return isSystemTopic(topic) && isTiered
     ? `${topic} cannot be tiered, because brokers need all of it on their disks.`
     : null;
 }

@@ -5,7 +5,7 @@ import { errorCode, errorMessage } from '../protocol/errors.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
-import type { AnyChecked } from '../security/checks/check.ts';
+import type { AnyCheckResult } from '../security/checks/check.ts';
 import type { Identity } from '../security/identity.ts';
 import type { Admission } from './admission.ts';
 import { type ApiCall, loadCall, loadedCall } from './api-calls.ts';
@@ -104,7 +104,7 @@ export class ControllerRequests {
       refuse(errorCode.REQUEST_TIMED_OUT);
       return;
     }
-    const checked: AnyChecked =
+    const checked: AnyCheckResult =
       from.isOwnBroker === true ? { request } : this.options.admission.run(call.check, version, request, from.identity);
     if ('errorCode' in checked) refuse(checked.errorCode, errorMessage(checked.errorCode));
     else if ('response' in checked) respond(this.encode(call, checked.response, version, from));

@@ -115,16 +115,18 @@ export class Controller {
       awaitingCommit: this.#awaitingCommit,
       isActive: () => this.isActive,
       appendChanges: (decide) => this.#appendChanges(decide),
-      notWritten: (error) => this.#notWritten(error),
+      notWritten: (error) => this.#onAppendFailure(error),
     });
     const { balanceIntervalMs, uncleanElectionIntervalMs } = settings;
     const maintenance = (intervalMs: number, leaders: LeaderMaintenance): PeriodicTask =>
-      new PeriodicTask(intervalMs, (goesOn) => this.#appendChanges((changer) => leaders.run(changer, goesOn)));
+      new PeriodicTask(intervalMs, (untilMoreAcknowledged) =>
+        this.#appendChanges((changer) => leaders.run(changer, untilMoreAcknowledged)),
+      );
     this.#elections = maintenance(Number.POSITIVE_INFINITY, new LeaderMaintenance('leaderless'));
     this.#rebalance = maintenance(balanceIntervalMs, new LeaderMaintenance('preferred'));
     const demotions = new LeaderMaintenance('demotion');
-    this.#demotions = new PeriodicTask(Number.POSITIVE_INFINITY, (goesOn) =>
-      this.#appendChanges((changer) => demotions.run(changer, goesOn)),
+    this.#demotions = new PeriodicTask(Number.POSITIVE_INFINITY, (untilMoreAcknowledged) =>
+      this.#appendChanges((changer) => demotions.run(changer, untilMoreAcknowledged)),
     );
     this.#tasks = [
       this.#elections,
@@ -173,7 +175,7 @@ export class Controller {
   committed(highWatermark: Offset, lastEpoch: LeaderEpoch, lastTimestampMs: TimestampMs): void {
     this.#options.observer?.committed(highWatermark);
     const changes = this.#options.image.commit(highWatermark, lastEpoch, lastTimestampMs);
-    if (changes !== null) this.#imageMoved(changes);
+    if (changes !== null) this.#imageChanged(changes);
   }
 
   beginSnapshot(): void {
@@ -181,7 +183,7 @@ export class Controller {
   }
 
   endSnapshot(id: { readonly offset: Offset; readonly epoch: LeaderEpoch }, lastTimestampMs: TimestampMs): void {
-    this.#imageMoved(this.#options.image.endSnapshot(id.offset, id.epoch, lastTimestampMs));
+    this.#imageChanged(this.#options.image.endSnapshot(id.offset, id.epoch, lastTimestampMs));
   }
 
   leaderChanged(_leaderId: NodeId, _epoch: LeaderEpoch): void {
@@ -238,8 +240,8 @@ export class Controller {
     this.#awaitingShards.resigned();
   }
 
-  #imageMoved(changes: ImageChanges): void {
-    this.#admission.imageMoved(changes);
+  #imageChanged(changes: ImageChanges): void {
+    this.#admission.imageChanged(changes);
     this.#options.committed(changes);
     this.#awaitingCommit.reached(changes.imageOffset);
     if (changes.brokersChanged) this.#lost.brokersChanged();
@@ -273,7 +275,7 @@ export class Controller {
         return;
       }
       this.#appendDecision(decision, from.connection);
-      if (decision.contact !== undefined) this.#sessions.noteSoftware(decision.contact.brokerId, from.softwareName);
+      if (decision.contact !== undefined) this.#sessions.recordSoftware(decision.contact.brokerId, from.softwareName);
       if (decision.duplicateOf !== undefined) this.#lost.claimed(decision.duplicateOf);
       if (decision.needsElections === true) this.#runNow(this.#elections);
       const throttleTimeMs = mutations?.waitMs ?? 0;
@@ -426,11 +428,11 @@ export class Controller {
         this.#append([{ apiKey: recordKey.noOp, version: 0, message: {} }]);
       }
     } catch (error) {
-      this.#notWritten(error);
+      this.#onAppendFailure(error);
     }
   }
 
-  #notWritten(error: unknown): void {
+  #onAppendFailure(error: unknown): void {
     const rejection = appendError(error);
     if (rejection === null) throw error;
     this.#options.logger.warn({ refusal: rejection }, 'the controller could not write; retrying at the next tick');

@@ -6,7 +6,7 @@ import type { WrittenView } from '../metadata/image/image-view.ts';
 import type { BrokerState, SupportedRange } from '../metadata/image/states.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { Principal } from '../security/principal.ts';
-import type { Mutations } from './admission.ts';
+import type { MutationQuota } from './admission.ts';
 import type { BrokerContact, SessionView } from './broker-sessions.ts';
 import type { BrokerLayers, ConfigRules } from './config-rules.ts';
 import type { TokenSettings } from './delegation-tokens.ts';
@@ -25,7 +25,7 @@ export interface DecisionContext {
   /** Too many records are not committed yet, so no decision can be written. */
   readonly isBacklogged?: boolean;
   /** Counts changed partitions; absent if nothing limits them. */
-  readonly mutations?: Mutations | undefined;
+  readonly mutations?: MutationQuota | undefined;
   /** The offset that the decision's first record will have. */
   readonly nextOffset: Offset;
   /** Monotonic. */

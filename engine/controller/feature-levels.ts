@@ -88,12 +88,12 @@ function reasonNotSupported(context: DecisionContext, name: string, level: numbe
     return `${who} only supports versions ${local.minSupportedVersion}-${local.maxSupportedVersion}`;
   }
   for (const [id, broker] of context.image.brokers()) {
-    const reason = reasonOfNode(`Broker ${id}`, broker.features, name, level);
+    const reason = reasonNotSupportedBy(`Broker ${id}`, broker.features, name, level);
     if (reason !== null) return reason;
   }
   for (const [id, controller] of context.image.controllers()) {
     if (id === context.settings.nodeId) continue;
-    const reason = reasonOfNode(`Controller ${id}`, controller.features, name, level);
+    const reason = reasonNotSupportedBy(`Controller ${id}`, controller.features, name, level);
     if (reason !== null) return reason;
   }
   return unregisteredController(context);
@@ -112,7 +112,12 @@ function unregisteredController({ image, settings }: DecisionContext): string | 
 
 const noVersions = { minSupportedVersion: 0, maxSupportedVersion: 0 };
 
-function reasonOfNode(who: string, ranges: readonly SupportedRange[], name: string, level: number): string | null {
+function reasonNotSupportedBy(
+  who: string,
+  ranges: readonly SupportedRange[],
+  name: string,
+  level: number,
+): string | null {
   const range = ranges.find((one) => one.name === name);
   const { minSupportedVersion: min, maxSupportedVersion: max } = range ?? noVersions;
   if (max === 0) return level === 0 ? null : `${who} does not support this feature.`;

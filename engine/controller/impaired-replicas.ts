@@ -2,11 +2,11 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
 import type { PartitionState } from '../metadata/image/partition-state.ts';
-import { isBrokersTopic } from '../metadata/image/states.ts';
+import { isSystemTopic } from '../metadata/image/states.ts';
 import { isReservedDirectoryId } from '../protocol/uuid.ts';
 import type { SessionView } from './broker-sessions.ts';
 import type { DecisionContext } from './decision.ts';
-import { directoryOf, type Exceptions, type PartitionTarget } from './partition-change.ts';
+import { type BrokerOverrides, directoryOf, type PartitionTarget } from './partition-change.ts';
 import { isActive } from './placement.ts';
 
 const { healthy, slow, full, hung } = directoryCondition;
@@ -23,7 +23,7 @@ export function replicaCondition(
   const directory = directoryOf(partition, id);
   const isOnlyDirectory = isReservedDirectoryId(directory) && (image.broker(id)?.logDirs.length ?? 0) <= 1;
   const condition = impaired.find((each) => isOnlyDirectory || each.id === directory)?.condition ?? healthy;
-  return condition === full && isBrokersTopic(image.topicById(topicId)?.name ?? '') ? healthy : condition;
+  return condition === full && isSystemTopic(image.topicById(topicId)?.name ?? '') ? healthy : condition;
 }
 
 /** The members of `isr` whose disks are responsive. */
@@ -48,7 +48,7 @@ export function demotion(
   topicId: TopicId,
   partition: PartitionState,
   minIsr: number,
-): readonly [PartitionTarget, Exceptions] | null {
+): readonly [PartitionTarget, BrokerOverrides] | null {
   const conditionOf = (id: NodeId): number => replicaCondition(context, topicId, partition, id);
   const isr = partition.isr.filter((id) => !isUnwritable(conditionOf(id)));
   if (isr.length === partition.isr.length) return null;

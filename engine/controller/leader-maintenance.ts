@@ -29,12 +29,12 @@ export class LeaderMaintenance {
   }
 
   /**
-   * `goesOn`: continue where the last run ended, instead of at the first partition. Returns whether partitions are
+   * `untilMoreAcknowledged`: continue where the last run ended, instead of at the first partition. Returns whether partitions are
    * left.
    */
-  run(changer: PartitionChanger, goesOn: boolean): boolean {
+  run(changer: PartitionChanger, untilMoreAcknowledged: boolean): boolean {
     const { image } = changer.context;
-    if (!goesOn) {
+    if (!untilMoreAcknowledged) {
       this.#topics = Array.from(image.topics(), ([id]) => id);
       this.#nextTopic = 0;
       this.#nextPartition = 0;

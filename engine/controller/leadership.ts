@@ -4,7 +4,7 @@ import { noLeader, type PartitionShape, type PartitionState } from '../metadata/
 import { isReservedDirectoryId } from '../protocol/uuid.ts';
 import type { DecisionContext } from './decision.ts';
 import { controllerLimits } from './limits.ts';
-import { directoryOf, type Exceptions, type PartitionTarget } from './partition-change.ts';
+import { type BrokerOverrides, directoryOf, type PartitionTarget } from './partition-change.ts';
 import { electionOf, type PartitionChanger } from './partition-changer.ts';
 import { isActive } from './placement.ts';
 
@@ -27,29 +27,29 @@ export function handleBrokerUnavailable(
   logDirs: readonly DirectoryId[] = [],
 ): void {
   const stays = (shape: PartitionShape): boolean => isOnlyReplica(shape, id) && isIn(shape.directories[0], logDirs);
-  const isLeft = (partition: PartitionState): boolean => concerns(partition, id) && !stays(partition);
+  const isLeft = (partition: PartitionState): boolean => involves(partition, id) && !stays(partition);
   const emptiesIsr = changer.hasEligibleLeaders && isLargeClusterStopped(changer.context, id);
   const targetOf: TargetOf = (partition) => {
     if (!isLeft(partition)) return null;
     return emptiesIsr ? { isr: [] } : outOfIsr(partition, id);
   };
   const mayBeLeft = (shape: PartitionShape): boolean => shape.replicas.includes(id) && !stays(shape);
-  changeEach(changer, { leaving: id }, targetOf, mayConcern(id, mayBeLeft));
+  changeEach(changer, { leaving: id }, targetOf, mayInvolve(id, mayBeLeft));
 }
 
 /** Like `handleBrokerUnavailable`, for a removed broker. Its single-replica partitions lose their leader too. */
 export function handleBrokerRemoved(changer: PartitionChanger, id: NodeId): void {
-  const targetOf: TargetOf = (partition) => (concerns(partition, id) ? outOfIsr(partition, id) : null);
-  changeEach(changer, { leaving: id }, targetOf, mayConcern(id));
+  const targetOf: TargetOf = (partition) => (involves(partition, id) ? outOfIsr(partition, id) : null);
+  changeEach(changer, { leaving: id }, targetOf, mayInvolve(id));
 }
 
 /** Removes the broker's replicas in the given directories from leadership and ISRs. */
 export function handleDirectoriesOffline(changer: PartitionChanger, id: NodeId, gone: ReadonlySet<DirectoryId>): void {
   const targetOf: TargetOf = (partition) => {
     const isGone = partition.replicas.includes(id) && gone.has(directoryOf(partition, id));
-    return isGone && concerns(partition, id) ? outOfIsr(partition, id) : null;
+    return isGone && involves(partition, id) ? outOfIsr(partition, id) : null;
   };
-  changeEach(changer, { leaving: id }, targetOf, mayConcern(id));
+  changeEach(changer, { leaving: id }, targetOf, mayInvolve(id));
 }
 
 /** Removes the broker's replica of one partition from leadership and the ISR. */
@@ -73,11 +73,11 @@ export function handleBrokerUnfenced(changer: PartitionChanger, id: NodeId): voi
  */
 export function handleUncleanShutdown(changer: PartitionChanger, id: NodeId): void {
   const targetOf: TargetOf = (partition) => {
-    if (!concerns(partition, id) && !partition.elr.includes(id)) return null;
+    if (!involves(partition, id) && !partition.elr.includes(id)) return null;
     return { ...outOfIsr(partition, id), uncleanBroker: id };
   };
   const isEligible: TopicFilter = (image, topicId) => hasShape(image, topicId, ({ elr }) => elr.includes(id));
-  const isConcerned = mayConcern(id);
+  const isConcerned = mayInvolve(id);
   changeEach(changer, { leaving: id }, targetOf, (image, topicId) => {
     return isConcerned(image, topicId) || isEligible(image, topicId);
   });
@@ -106,7 +106,7 @@ export function hasLeaderships({ image }: DecisionContext, id: NodeId): boolean 
   return false;
 }
 
-function concerns(partition: PartitionState, id: NodeId): boolean {
+function involves(partition: PartitionState, id: NodeId): boolean {
   return partition.leader === id || partition.isr.includes(id);
 }
 
@@ -126,7 +126,7 @@ function hasShape(image: WrittenView, topicId: TopicId, isSuch: (shape: Partitio
 }
 
 /** Selects topics in which the broker may be the leader or an ISR member of a partition that matches `isSuch`. */
-function mayConcern(id: NodeId, isSuch: (shape: PartitionShape) => boolean = () => true): TopicFilter {
+function mayInvolve(id: NodeId, isSuch: (shape: PartitionShape) => boolean = () => true): TopicFilter {
   return (image, topicId) => {
     const mayLead = image.mayLeadAny(topicId, id);
     return hasShape(image, topicId, (shape) => (mayLead || shape.isr.includes(id)) && isSuch(shape));
@@ -137,10 +137,10 @@ function outOfIsr(partition: PartitionState, id: NodeId): PartitionTarget {
   return { isr: partition.isr.filter((member) => member !== id) };
 }
 
-/** Changes as many partitions as there is room for: see `isPart` of the changer. */
+/** Changes as many partitions as there is room for: see `isPartial` of the changer. */
 function changeEach(
   changer: PartitionChanger,
-  exceptions: Exceptions,
+  exceptions: BrokerOverrides,
   targetOf: TargetOf,
   mayChange: TopicFilter,
 ): void {

@@ -131,7 +131,7 @@ export class LostBrokers {
       msSinceFetch: (id) => this.msSinceFetch(id),
     })) {
       if (!isActive()) return;
-      witnesses.noteFenced(broker, nowMs);
+      witnesses.recordFenced(broker, nowMs);
       fence(broker, 'its host is unreachable from this controller and most brokers');
     }
     this.scheduleEvaluation(weighEveryMs);

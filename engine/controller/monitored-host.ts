@@ -38,33 +38,33 @@ const renewalMs = handshakeLimits.ms - 3 * probeIntervalMs;
 export class MonitoredHost {
   private readonly options: MonitoredHostOptions;
   private state: HostState = 'unknown';
-  private line: ProbeConnection | null = null;
+  private connection: ProbeConnection | null = null;
   /** A replacement connection that is being opened. */
   private spare: ProbeConnection | null = null;
   private openedMs = 0;
   private timer: Timer | null = null;
   private lostProbes = 0;
-  private pauseMs = initialBackoffMs;
+  private backoffMs = initialBackoffMs;
 
   constructor(options: MonitoredHostOptions) {
     this.options = options;
-    this.openLater();
+    this.scheduleReconnect();
   }
 
   /** Asks the kernel again, because the host may have responded since the last check. */
   get isSilent(): boolean {
-    return this.state === 'silent' && this.line !== null && this.line.quietMs() >= this.options.silenceMs;
+    return this.state === 'silent' && this.connection !== null && this.connection.quietMs() >= this.options.silenceMs;
   }
 
   close(): void {
     this.timer?.cancel();
-    this.line?.close();
+    this.connection?.close();
     this.spare?.close();
   }
 
-  private openLater(): void {
-    this.after(this.pauseMs, () => this.openSpare());
-    this.pauseMs = Math.min(2 * this.pauseMs, maxBackoffMs);
+  private scheduleReconnect(): void {
+    this.schedule(this.backoffMs, () => this.openSpare());
+    this.backoffMs = Math.min(2 * this.backoffMs, maxBackoffMs);
   }
 
   private openSpare(): void {
@@ -77,22 +77,22 @@ export class MonitoredHost {
   }
 
   private opened(line: ProbeConnection): void {
-    this.line?.close();
-    this.line = line;
+    this.connection?.close();
+    this.connection = line;
     this.spare = null;
     this.openedMs = this.options.clock.monotonicMs();
     this.lostProbes = 0;
-    this.after(lateMs, () => this.check(line));
-    if (this.state === 'silent') this.enter('reachable');
+    this.schedule(lateMs, () => this.check(line));
+    if (this.state === 'silent') this.transitionTo('reachable');
   }
 
   private closed(line: ProbeConnection): void {
     if (line === this.spare) this.spare = null;
-    else this.line = null;
-    if (this.line !== null) return;
-    if (this.spare === null) this.openLater();
+    else this.connection = null;
+    if (this.connection !== null) return;
+    if (this.spare === null) this.scheduleReconnect();
     else this.timer?.cancel();
-    this.enter('unknown');
+    this.transitionTo('unknown');
   }
 
   private check(line: ProbeConnection): void {
@@ -102,30 +102,30 @@ export class MonitoredHost {
     if (encryptedProtocols.has(endpoint.securityProtocol) && ageMs >= renewalMs) this.openSpare();
     if (quietMs < lateMs) {
       this.lostProbes = 0;
-      this.after(lateMs - quietMs, () => this.check(line));
+      this.schedule(lateMs - quietMs, () => this.check(line));
       // The acknowledgement in the TCP handshake does not prove that probes get through.
       if (ageMs - quietMs < probeIntervalMs / 2) return;
-      this.pauseMs = initialBackoffMs;
-      this.enter('reachable');
-    } else if (this.state === 'unknown') this.after(probeIntervalMs / 2, () => this.check(line));
+      this.backoffMs = initialBackoffMs;
+      this.transitionTo('reachable');
+    } else if (this.state === 'unknown') this.schedule(probeIntervalMs / 2, () => this.check(line));
     else {
-      const leftMs = silenceMs - quietMs;
+      const remainingMs = silenceMs - quietMs;
       const hasProbed = this.lostProbes >= probesNeeded;
       line.probe();
       if (++this.lostProbes === spareAtProbe) this.openSpare();
       const stepMs = (silenceMs - lateMs) / probesNeeded;
-      this.after(hasProbed && leftMs > 0 ? Math.min(leftMs, stepMs) : stepMs, () => this.check(line));
-      if (hasProbed && leftMs <= 0) this.enter('silent');
+      this.schedule(hasProbed && remainingMs > 0 ? Math.min(remainingMs, stepMs) : stepMs, () => this.check(line));
+      if (hasProbed && remainingMs <= 0) this.transitionTo('silent');
     }
   }
 
-  private enter(state: HostState): void {
+  private transitionTo(state: HostState): void {
     const before = this.state;
     this.state = state;
     if (state !== before) this.options.changed(state, before);
   }
 
-  private after(delayMs: number, fire: () => void): void {
+  private schedule(delayMs: number, fire: () => void): void {
     this.timer?.cancel();
     this.timer = this.options.clock.schedule(delayMs, fire);
   }

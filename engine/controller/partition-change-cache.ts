@@ -1,12 +1,12 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { type PartitionState, sameList, sameShape } from '../metadata/image/partition-state.ts';
-import type { Exceptions, PartitionTarget } from './partition-change.ts';
+import type { BrokerOverrides, PartitionTarget } from './partition-change.ts';
 import type { PartitionChange } from './records.ts';
 
 interface Entry {
   readonly partition: PartitionState;
   readonly target: PartitionTarget;
-  readonly exceptions: Exceptions;
+  readonly exceptions: BrokerOverrides;
   readonly change: PartitionChange | null;
 }
 
@@ -24,7 +24,7 @@ export class PartitionChangeCache {
     topicId: TopicId,
     partition: PartitionState,
     target: PartitionTarget,
-    exceptions: Exceptions,
+    exceptions: BrokerOverrides,
   ): PartitionChange | null | undefined {
     if (topicId !== this.topicId) {
       this.topicId = topicId;

@@ -26,7 +26,7 @@ export interface PartitionTarget {
 }
 
 /** Overrides for brokers whose registrations the decision is about to change. */
-export interface Exceptions {
+export interface BrokerOverrides {
   /** This broker may not lead. */
   readonly leaving?: NodeId;
   /** This broker may lead. */
@@ -52,7 +52,7 @@ export interface PartitionRules {
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** The partition's new lists, while they are computed. */
-interface Lists {
+interface ReplicaLists {
   replicas: readonly NodeId[];
   isr: readonly NodeId[];
   elr: readonly NodeId[];
@@ -88,9 +88,9 @@ export function changePartition(
   if (!rules.elrEnabled) lists.elr = [];
   // Bump the leader epoch, so that the leader cannot count a removed follower again before it learns of the removal.
   if (change.leader === undefined && !containsAll(lists.replicas, partition.replicas)) change.leader = partition.leader;
-  noteLists(partition, lists, change, rules);
+  recordListChanges(partition, lists, change, rules);
   noteLastKnownLeader(partition, change, rules);
-  noteDirectories(partition, lists.replicas, target, change, rules);
+  recordDirectoryChanges(partition, lists.replicas, target, change, rules);
   const recovery = target.leaderRecoveryState;
   if (recovery !== undefined && recovery !== partition.leaderRecoveryState) change.leaderRecoveryState = recovery;
   return Object.keys(change).length === 0 ? null : change;
@@ -101,7 +101,7 @@ export function directoryOf(partition: PartitionState, id: NodeId): DirectoryId 
   return partition.directories[partition.replicas.indexOf(id)] ?? directoryId.migrating;
 }
 
-function targetLists(partition: PartitionState, target: PartitionTarget): Lists {
+function targetLists(partition: PartitionState, target: PartitionTarget): ReplicaLists {
   const lists = {
     replicas: target.replicas ?? partition.replicas,
     isr: target.isr ?? partition.isr,
@@ -120,7 +120,7 @@ function targetLists(partition: PartitionState, target: PartitionTarget): Lists 
  */
 function eligibleLeaders(
   partition: PartitionState,
-  { replicas, isr }: Lists,
+  { replicas, isr }: ReplicaLists,
   target: PartitionTarget,
   rules: PartitionRules,
 ): readonly NodeId[] {
@@ -139,7 +139,7 @@ function eligibleLeaders(
  * because they have every committed record too. That only happens where elections lag behind unfencing, as in the
  * restart of a large cluster (docs/decisions/0052).
  */
-function restoreIsr(partition: PartitionState, lists: Lists, leader: NodeId, rules: PartitionRules): void {
+function restoreIsr(partition: PartitionState, lists: ReplicaLists, leader: NodeId, rules: PartitionRules): void {
   const mayJoin = rules.elrEnabled && partition.leader === noLeader;
   const isr = lists.replicas.filter(
     (id) => id === leader || (mayJoin && lists.elr.includes(id) && rules.isAcceptableLeader(id)),
@@ -150,19 +150,24 @@ function restoreIsr(partition: PartitionState, lists: Lists, leader: NodeId, rul
   lists.isr = isr;
 }
 
-interface Elected {
+interface ElectionResult {
   readonly leader: NodeId;
   readonly isUnclean: boolean;
 }
 
-function elect(partition: PartitionState, lists: Lists, election: Election, rules: PartitionRules): Elected {
+function elect(
+  partition: PartitionState,
+  lists: ReplicaLists,
+  election: Election,
+  rules: PartitionRules,
+): ElectionResult {
   const eligible = lists.isr.length === 0 ? lists.elr : lists.isr;
   const mayLead = (id: NodeId): boolean => eligible.includes(id) && rules.isAcceptableLeader(id);
-  const clean = (leader: NodeId): Elected => ({ leader, isUnclean: false });
+  const clean = (leader: NodeId): ElectionResult => ({ leader, isUnclean: false });
   const [preferred] = lists.replicas;
   if (election === 'preferred' && mayLead(preferred) && rules.isUnwritable?.(preferred) !== true)
     return clean(preferred);
-  if (mayLead(partition.leader) || isAlone(partition, lists)) return clean(partition.leader);
+  if (mayLead(partition.leader) || isSoleReplica(partition, lists)) return clean(partition.leader);
   const candidates = lists.replicas.filter(mayLead);
   const next =
     candidates.find((id) => rules.isLastResort?.(id) !== true) ??
@@ -177,12 +182,16 @@ function elect(partition: PartitionState, lists: Lists, election: Election, rule
  * A stopped broker remains the leader if it hosts the only replica (see `handleBrokerUnavailable`), even when other
  * fields change.
  */
-function isAlone({ leader }: PartitionState, { replicas, isr }: Lists): boolean {
+function isSoleReplica({ leader }: PartitionState, { replicas, isr }: ReplicaLists): boolean {
   return replicas.length === 1 && replicas[0] === leader && isr.includes(leader);
 }
 
 /** No replica is in sync or eligible. The last leader is better than none; it is marked as recovering (KIP-966). */
-function lastKnownLeader(partition: PartitionState, lists: Lists, rules: PartitionRules): Elected | undefined {
+function lastKnownLeader(
+  partition: PartitionState,
+  lists: ReplicaLists,
+  rules: PartitionRules,
+): ElectionResult | undefined {
   if (!rules.elrEnabled || lists.isr.length > 0 || lists.elr.length > 0) return undefined;
   if (partition.lastKnownElr.length !== 1) return undefined;
   const [leader] = partition.lastKnownElr;
@@ -190,9 +199,9 @@ function lastKnownLeader(partition: PartitionState, lists: Lists, rules: Partiti
   return mayLead ? { leader, isUnclean: true } : undefined;
 }
 
-function noteLists(
+function recordListChanges(
   partition: PartitionState,
-  lists: Lists,
+  lists: ReplicaLists,
   change: Mutable<PartitionChange>,
   rules: PartitionRules,
 ): void {
@@ -220,7 +229,7 @@ function noteLastKnownLeader(partition: PartitionState, change: Mutable<Partitio
   }
 }
 
-function noteDirectories(
+function recordDirectoryChanges(
   partition: PartitionState,
   replicas: readonly NodeId[],
   target: PartitionTarget,

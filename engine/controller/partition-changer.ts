@@ -17,9 +17,9 @@ import { elrFeature } from './feature-levels.ts';
 import { replicaCondition } from './impaired-replicas.ts';
 import { controllerLimits } from './limits.ts';
 import {
+  type BrokerOverrides,
   changePartition,
   directoryOf,
-  type Exceptions,
   type PartitionRules,
   type PartitionTarget,
 } from './partition-change.ts';
@@ -36,7 +36,7 @@ export class PartitionChanger {
   readonly context: DecisionContext;
   readonly records: MetadataRecord[] = [];
   /** Only a part of a broker's partitions was changed. The rest needs another decision, once this one is committed. */
-  isPart = false;
+  isPartial = false;
   /** Whether the cluster tracks eligible leader replicas (KIP-966). */
   readonly hasEligibleLeaders: boolean;
   readonly #metadataVersion: number;
@@ -67,12 +67,17 @@ export class PartitionChanger {
   hasRoom(): boolean {
     const { isBacklogged = false, settings } = this.context;
     const max = settings.changesPerPart ?? controllerLimits.changesPerPart;
-    this.isPart ||= isBacklogged || this.records.length >= max;
-    return !this.isPart;
+    this.isPartial ||= isBacklogged || this.records.length >= max;
+    return !this.isPartial;
   }
 
   /** Adds a change record if needed. Returns the partition's new state, or null if it is unchanged. */
-  change(topicId: TopicId, index: number, target: PartitionTarget, exceptions: Exceptions = {}): PartitionState | null {
+  change(
+    topicId: TopicId,
+    index: number,
+    target: PartitionTarget,
+    exceptions: BrokerOverrides = {},
+  ): PartitionState | null {
     const partition = this.partition(topicId, index);
     if (partition === undefined) return null;
     const known = this.#cache.find(topicId, partition, target, exceptions);
@@ -95,7 +100,7 @@ export class PartitionChanger {
     topicId: TopicId,
     partition: PartitionState,
     target: PartitionTarget,
-    exceptions: Exceptions,
+    exceptions: BrokerOverrides,
   ): PartitionChange | null {
     const change = changePartition(partition, target, this.#rules(topicId, partition, target, exceptions));
     this.#cache.add({ partition, target, exceptions, change });
@@ -106,7 +111,7 @@ export class PartitionChanger {
     topicId: TopicId,
     partition: PartitionState,
     { directory }: PartitionTarget,
-    { leaving, returning }: Exceptions,
+    { leaving, returning }: BrokerOverrides,
   ): PartitionRules {
     const { image, sessions } = this.context;
     const mayLead = (id: NodeId) => id !== leaving && (id === returning || isActive(image.broker(id)));

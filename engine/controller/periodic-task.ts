@@ -1,14 +1,14 @@
 /** A task that runs periodically while the controller is active, and repeats immediately while it has more work. */
 export class PeriodicTask {
   readonly #intervalMs: number;
-  readonly #run: (goesOn: boolean) => boolean;
+  readonly #run: (untilMoreAcknowledged: boolean) => boolean;
   #dueMs = Number.POSITIVE_INFINITY;
-  #isMoreLeft = false;
+  #hasMoreWork = false;
 
   /**
-   * An `intervalMs` of Infinity means never. `run` returns whether work remains, and `goesOn` marks the continuation.
+   * An `intervalMs` of Infinity means never. `run` returns whether work remains, and `untilMoreAcknowledged` marks the continuation.
    */
-  constructor(intervalMs: number, run: (goesOn: boolean) => boolean) {
+  constructor(intervalMs: number, run: (untilMoreAcknowledged: boolean) => boolean) {
     this.#intervalMs = intervalMs;
     this.#run = run;
   }
@@ -19,13 +19,13 @@ export class PeriodicTask {
 
   start(nowMs: number): void {
     this.#dueMs = nowMs + this.#intervalMs;
-    this.#isMoreLeft = false;
+    this.#hasMoreWork = false;
   }
 
   /** Restarts the task from the beginning, and makes it due now. */
   startNow(nowMs: number): void {
     this.#dueMs = nowMs;
-    this.#isMoreLeft = false;
+    this.#hasMoreWork = false;
   }
 
   /** Makes the task due at this time, unless it is due earlier. */
@@ -35,11 +35,11 @@ export class PeriodicTask {
 
   runIfDue(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
-    const goesOn = this.#isMoreLeft;
+    const untilMoreAcknowledged = this.#hasMoreWork;
     // Set before it runs: after a failure the task starts again one interval later.
     this.#dueMs = nowMs + this.#intervalMs;
-    this.#isMoreLeft = false;
-    this.#isMoreLeft = this.#run(goesOn);
-    if (this.#isMoreLeft) this.#dueMs = nowMs;
+    this.#hasMoreWork = false;
+    this.#hasMoreWork = this.#run(untilMoreAcknowledged);
+    if (this.#hasMoreWork) this.#dueMs = nowMs;
   }
 }

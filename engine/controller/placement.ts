@@ -53,17 +53,17 @@ class RoundRobin<T> {
   }
 
   next(): T[] {
-    const first = this.#turn();
+    const first = this.#advance();
     return [...this.#items.slice(first), ...this.#items.slice(0, first)];
   }
 
   /** Like `next`, but returns only the first item. */
   nextFirst(): T {
-    return this.#items[this.#turn()];
+    return this.#items[this.#advance()];
   }
 
   /** Returns the index of the item whose turn it is. */
-  #turn(): number {
+  #advance(): number {
     if (this.#next === 0) this.#shuffle();
     const first = this.#next;
     this.#next = first + 1 < this.#items.length ? first + 1 : 0;
@@ -97,7 +97,7 @@ export function placeReplicas(
   replicationFactor: number,
   random: Random,
 ): Placement {
-  const usable = [...image.brokers()].map(([, broker]) => broker).filter(hasRoom);
+  const usable = [...image.brokers()].map(([, broker]) => broker).filter(acceptsReplicas);
   if (!usable.some((broker) => !broker.fenced)) {
     return { problem: 'All brokers are currently fenced, or have all their log directories cordoned.' };
   }
@@ -128,7 +128,7 @@ function placeSingle(racks: RoundRobin<Rack>, partitions: number): (readonly Nod
   return assignments;
 }
 
-function hasRoom(broker: PlaceableBroker): boolean {
+function acceptsReplicas(broker: PlaceableBroker): boolean {
   // A broker in controlled shutdown gets no new replicas. Once fenced it is usable again, because it may be restarting.
   if (broker.inControlledShutdown && !broker.fenced) return false;
   return !isCordoned(broker);

@@ -23,7 +23,7 @@ const backoffMultiplier = 1.25;
 /** These attempts span more than two and a half minutes. */
 const maxTries = 30;
 
-interface Known {
+interface ProbeState {
   readonly epoch: Offset;
   isReached: boolean;
   timer: Timer | null;
@@ -36,7 +36,7 @@ interface Known {
  */
 export class ReachableBrokers {
   readonly #options: ReachableBrokersOptions;
-  readonly #known = new Map<NodeId, Known>();
+  readonly #known = new Map<NodeId, ProbeState>();
 
   constructor(options: ReachableBrokersOptions) {
     this.#options = options;
@@ -70,7 +70,7 @@ export class ReachableBrokers {
     this.#known.delete(id);
   }
 
-  #tryToReach(broker: BrokerState, known: Known, tries: number, pauseMs: number): void {
+  #tryToReach(broker: BrokerState, known: ProbeState, tries: number, pauseMs: number): void {
     const { clock, logger, isListening } = this.#options;
     known.timer = clock.schedule(pauseMs, () => {
       isListening(broker, (isThere) => {

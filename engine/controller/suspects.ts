@@ -37,7 +37,7 @@ export class Suspects {
   }
 
   suspect(broker: BrokerState): void {
-    if (!this.#timers.has(broker.id)) this.#askAgain(broker, this.#options.clock.monotonicMs(), 0, 0);
+    if (!this.#timers.has(broker.id)) this.#probeAgain(broker, this.#options.clock.monotonicMs(), 0, 0);
   }
 
   close(): void {
@@ -45,7 +45,7 @@ export class Suspects {
     this.#timers.clear();
   }
 
-  #askAgain(broker: BrokerState, sinceMs: number, asked: number, connectFailures: number): void {
+  #probeAgain(broker: BrokerState, sinceMs: number, asked: number, connectFailures: number): void {
     const { clock, isListening, isSilent, gone } = this.#options;
     if (asked === pausesMs.length) {
       this.#timers.delete(broker.id);
@@ -61,7 +61,7 @@ export class Suspects {
         if (this.#timers.get(broker.id) !== timer) return;
         const refused = isThere === false ? connectFailures + 1 : 0;
         if (refused < connectFailuresNeeded) {
-          this.#askAgain(broker, sinceMs, asked + 1, refused);
+          this.#probeAgain(broker, sinceMs, asked + 1, refused);
           return;
         }
         this.#timers.delete(broker.id);

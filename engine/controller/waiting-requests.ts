@@ -2,12 +2,12 @@ import type { Offset } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 
 /** How a wait ended. */
-export type WaitEnd = 'reached' | 'timed-out' | 'resigned';
+export type WaitOutcome = 'reached' | 'timed-out' | 'resigned';
 
 interface Waiting {
   /** The offset that must be reached. */
   readonly offset: Offset;
-  readonly done: (end: WaitEnd) => void;
+  readonly done: (end: WaitOutcome) => void;
   timer: Timer | null;
 }
 
@@ -29,7 +29,7 @@ export class WaitingRequests {
   }
 
   /** Calls `done` once; at once if `offset` is reached already. */
-  wait(offset: Offset, timeoutMs: number, done: (end: WaitEnd) => void): void {
+  wait(offset: Offset, timeoutMs: number, done: (end: WaitOutcome) => void): void {
     if (offset <= this.#reached) {
       done('reached');
       return;
@@ -52,7 +52,7 @@ export class WaitingRequests {
     for (const waiting of [...this.#waiting]) this.#end(waiting, 'resigned');
   }
 
-  #end(waiting: Waiting, end: WaitEnd): void {
+  #end(waiting: Waiting, end: WaitOutcome): void {
     if (!this.#waiting.delete(waiting)) return;
     waiting.timer?.cancel();
     waiting.done(end);

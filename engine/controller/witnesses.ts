@@ -3,7 +3,7 @@ import type { BrokerState } from '../metadata/image/states.ts';
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 
 /** The active controller's own observations. */
-export interface OwnView {
+export interface LocalView {
   readonly nowMs: number;
   readonly brokers: readonly BrokerState[];
   /** The hosts that this node cannot reach. */
@@ -24,7 +24,7 @@ interface Report {
  */
 export const distrustMs = 300_000;
 
-function names(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolean {
+function includesBroker(hosts: readonly SilentHost[], { id, epoch }: BrokerState): boolean {
   return hosts.some((host) => host.id === id && host.epoch === epoch);
 }
 
@@ -52,7 +52,7 @@ export class Witnesses {
   }
 
   /** Records that the broker was fenced because its host is unreachable. */
-  noteFenced({ id, epoch }: BrokerState, nowMs: number): void {
+  recordFenced({ id, epoch }: BrokerState, nowMs: number): void {
     this.fenced.set(id, { epoch, atMs: nowMs });
   }
 
@@ -62,17 +62,17 @@ export class Witnesses {
       for (const id of known.keys()) if (!isRegistered(id)) known.delete(id);
   }
 
-  unreachable(view: OwnView): BrokerState[] {
+  unreachable(view: LocalView): BrokerState[] {
     const others = view.brokers.filter(({ id, fenced }) => !fenced && id !== this.nodeId);
     return others.filter((broker) => {
-      if (!names(view.silent, broker)) return false;
+      if (!includesBroker(view.silent, broker)) return false;
       if (this.hasRecentContact(broker, view) || this.hasReturned(broker, view.nowMs)) return false;
-      const witnesses = others.filter((other) => other !== broker && this.misses(other, broker, view.nowMs));
+      const witnesses = others.filter((other) => other !== broker && this.reportsSilent(other, broker, view.nowMs));
       return 2 * (witnesses.length + 1) > others.length + 1;
     });
   }
 
-  private hasRecentContact(broker: BrokerState, view: OwnView): boolean {
+  private hasRecentContact(broker: BrokerState, view: LocalView): boolean {
     return this.recentReport(broker, view.nowMs) !== undefined || view.msSinceFetch(broker.id) < this.silenceMs;
   }
 
@@ -81,8 +81,8 @@ export class Witnesses {
     return last?.epoch === epoch && nowMs - last.atMs < distrustMs;
   }
 
-  private misses(witness: BrokerState, broker: BrokerState, nowMs: number): boolean {
-    return names(this.recentReport(witness, nowMs)?.silent ?? [], broker);
+  private reportsSilent(witness: BrokerState, broker: BrokerState, nowMs: number): boolean {
+    return includesBroker(this.recentReport(witness, nowMs)?.silent ?? [], broker);
   }
 
   private recentReport({ id, epoch }: BrokerState, nowMs: number): Report | undefined {

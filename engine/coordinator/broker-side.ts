@@ -36,14 +36,14 @@ import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
 import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
-import { forgetRunning, markRunning } from './running-marker.ts';
-import { type ShardFacts, ShardThreads } from './shard-threads.ts';
+import { markRunning, removeRunningMarker } from './running-marker.ts';
+import { type ShardSetup, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
 
 /** How long a controlled shutdown waits for the controller to move this broker's leaderships. */
 const leaveTimeoutMs = 5000;
 
-export interface BrokerSideOptions extends ShardFacts {
+export interface BrokerSideOptions extends ShardSetup {
   readonly metadata: MetadataSide;
   /** Adds shared memory for more rows. It is called before any message refers to those rows. */
   addSegments(segments: readonly SegmentMessage[]): void;
@@ -171,7 +171,7 @@ export class BrokerSide {
       if (registered !== undefined && registered.incarnationId !== this.incarnationId) {
         this.formerDirectories = registered.logDirs;
       }
-      this.noteCaughtUp();
+      this.checkCaughtUp();
     }
   }
 
@@ -187,7 +187,7 @@ export class BrokerSide {
     for (const directory of this.options.directories) {
       const state = new DirectoryState(new Int32Array(directory.stateWord));
       state.whenOffline().then(() => {
-        forgetRunning(directory, this.options.node.logger);
+        removeRunningMarker(directory, this.options.node.logger);
         this.directoryFailed();
       });
     }
@@ -258,7 +258,7 @@ export class BrokerSide {
     const closedWell = this.options.directories.filter(({ disk }, index) => disk.isOnline() && !failed.has(index));
     await Promise.all(closedWell.map((directory) => markCleanShutdown(directory, this.registration.epoch)));
     // From here on, only the clean shutdown marker shows that the data is complete, as in Apache Kafka.
-    for (const directory of closedWell) forgetRunning(directory, this.options.node.logger);
+    for (const directory of closedWell) removeRunningMarker(directory, this.options.node.logger);
   }
 
   async close(): Promise<void> {
@@ -289,7 +289,7 @@ export class BrokerSide {
     return directories.map(({ path }) => metadata.storage.directoryIds.get(path));
   }
 
-  private noteCaughtUp(): void {
+  private checkCaughtUp(): void {
     const { epoch } = this.registration;
     if (epoch >= 0 && this.options.metadata.image.committed.offset >= epoch) this.milestones.note('caughtUp');
   }
@@ -369,7 +369,7 @@ export class BrokerSide {
       silentHosts: () => metadata.silentHosts(),
       impairedLogDirs: () => this.impairedLogDirs(),
       mayHeartbeat: () => !failures.pulseMonitor.isStuck,
-      registered: () => this.noteCaughtUp(),
+      registered: () => this.checkCaughtUp(),
       unfenced: () => this.milestones.note('unfenced'),
       refused: (reason) => {
         const error = new Error(reason);

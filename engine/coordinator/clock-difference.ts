@@ -22,7 +22,7 @@ export class ClockDifference {
   readonly #clock: Clock;
   readonly #logger: Logger;
   #window: Window | null = null;
-  #saidMs = 0;
+  #reportedDifferenceMs = 0;
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
@@ -47,9 +47,9 @@ export class ClockDifference {
 
   #compare(differenceMs: number): void {
     const isWrong = Math.abs(differenceMs) > toleratedMs;
-    if (!isWrong) this.#saidMs = 0;
-    if (!isWrong || Math.abs(differenceMs - this.#saidMs) < toleratedMs) return;
-    this.#saidMs = differenceMs;
+    if (!isWrong) this.#reportedDifferenceMs = 0;
+    if (!isWrong || Math.abs(differenceMs - this.#reportedDifferenceMs) < toleratedMs) return;
+    this.#reportedDifferenceMs = differenceMs;
     const seconds = (Math.abs(differenceMs) / 1000).toFixed(1);
     const side = differenceMs > 0 ? 'ahead of' : 'behind';
     this.#logger.warn({ differenceMs }, `this node's clock is ${seconds} s ${side} the active controller's`);

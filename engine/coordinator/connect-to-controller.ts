@@ -2,10 +2,10 @@ import type { NodeId } from '../base/brands.ts';
 import { controllerChannelLimits as limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { ControllerNode } from '../controller-access/channel/controller-channel.ts';
+import type { ControllerClient } from '../controller-access/channel/controller-client.ts';
 import { createControllerChannels } from '../controller-access/channel/create-controller-channels.ts';
 import { LeaderChangeListener } from '../controller-access/channel/leader-change-listener.ts';
-import { ownController } from '../controller-access/channel/own-controller.ts';
-import type { ToController } from '../controller-access/channel/to-controller.ts';
+import { localController } from '../controller-access/channel/local-controller.ts';
 import { systemClock } from '../io/clock.ts';
 import { systemNetwork } from '../io/net/node-network.ts';
 import { changeVotersApi } from '../quorum/network/voter-changes.ts';
@@ -16,7 +16,7 @@ import type { NodeOptions } from './node-options.ts';
 import { millraceVersion } from './version.ts';
 
 /** Creates this broker's channels to the active controller. Call this before the metadata log starts. */
-export function connectToController(node: NodeOptions, metadata: MetadataSide, logger: Logger): ToController {
+export function connectToController(node: NodeOptions, metadata: MetadataSide, logger: Logger): ControllerClient {
   const { config, fatal, network = systemNetwork } = node;
   const { raft, random, controller } = metadata;
   const authentication = controllerAuthentication(config, random, logger);
@@ -27,7 +27,7 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
     clock: systemClock,
     random,
     logger,
-    own: ownController({
+    own: localController({
       controller,
       quorum: raft,
       logger,

@@ -5,7 +5,7 @@ import { ConnectionCounts } from '../net/connection-counts.ts';
 import { usesTls } from '../security/protocols.ts';
 import type { ShardCommand, ShardReport } from '../shard/shard-task.ts';
 
-type HandedOver = Extract<ShardReport, { kind: 'handOver' }>;
+type HandOverReport = Extract<ShardReport, { kind: 'handOver' }>;
 
 export interface RelayOptions {
   /** The number of shards in use. */
@@ -39,9 +39,9 @@ export class ConnectionRelay {
     this.tls = options.tls ?? tlsOffers;
   }
 
-  take(from: number, handedOver: HandedOver): void {
+  take(from: number, appendStarted: HandOverReport): void {
     const { connectionCounts } = this.options;
-    const { offer, address, listener, moved } = handedOver;
+    const { offer, address, listener, moved } = appendStarted;
     const fd = this.options.accept(offer);
     if (fd === null) return;
     const tlsOffer = moved !== undefined && usesTls(moved.peer.identity.protocol) ? offer : undefined;
@@ -50,7 +50,7 @@ export class ConnectionRelay {
       closeSync(fd);
       return;
     }
-    const to = handedOver.to === undefined ? this.leastBusy(from) : this.wanted(from, handedOver.to, moved);
+    const to = appendStarted.to === undefined ? this.leastBusy(from) : this.chooseShard(from, appendStarted.to, moved);
     if (to !== from) ConnectionCounts.move(connectionCounts, from, to, address);
     this.inFlight.set(fd, { to, tlsOffer });
     const state = { ...(moved && { moved }), ...(tlsOffer !== undefined && { tlsOffer }) };
@@ -76,7 +76,7 @@ export class ConnectionRelay {
   }
 
   /** The shard that a connection should move to; its old shard if the other one has died or filled up meanwhile. */
-  private wanted(from: number, to: number, moved: MovedConnection | undefined): number {
+  private chooseShard(from: number, to: number, moved: MovedConnection | undefined): number {
     if (!this.options.isAlive(to)) return from;
     if (moved?.isCommanded === true) return to;
     const { connectionCounts } = this.options;

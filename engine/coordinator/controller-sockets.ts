@@ -13,14 +13,20 @@ const idleCheckMs = 1000;
 export class ControllerSockets {
   private readonly services: ControllerServices;
   private readonly tls: ThreadTls;
-  private readonly served: ControllerListener;
+  private readonly controllerListener: ControllerListener;
   private listeners: readonly Listener[] = [];
   private timer: NodeJS.Timeout | undefined;
 
   constructor(services: ControllerServices, tls: ThreadTls, metrics: Metrics, fatal: (error: unknown) => void) {
     this.services = services;
     this.tls = tls;
-    this.served = new ControllerListener({ services, clock: systemClock, defer: setImmediate, metrics, fatal });
+    this.controllerListener = new ControllerListener({
+      services,
+      clock: systemClock,
+      defer: setImmediate,
+      metrics,
+      fatal,
+    });
   }
 
   /** Rejects with BindError. */
@@ -32,18 +38,18 @@ export class ControllerSockets {
           host,
           port,
           tls: this.tls.serverOf(listener),
-          accept: (transport) => this.served.accept(transport, listener),
+          accept: (transport) => this.controllerListener.accept(transport, listener),
           failed: (error) => logger.warn({ err: error, listener }, 'a connection could not be accepted'),
         }),
       ),
     );
-    this.timer = setInterval(() => this.served.tick(), idleCheckMs);
+    this.timer = setInterval(() => this.controllerListener.tick(), idleCheckMs);
   }
 
   close(): void {
     clearInterval(this.timer);
     for (const listener of this.listeners) listener.close(() => {});
     this.listeners = [];
-    this.served.close();
+    this.controllerListener.close();
   }
 }

@@ -1,4 +1,4 @@
-import type { ToController } from '../controller-access/channel/to-controller.ts';
+import type { ControllerClient } from '../controller-access/channel/controller-client.ts';
 import { wakeThread } from '../io/net/native-sockets.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { type ControlCodec, type LinkDescription, Mesh } from '../threads/mesh.ts';
@@ -9,7 +9,7 @@ import { Turn } from '../threads/turn.ts';
 export interface CoordinatorThreadOptions {
   readonly memory: ThreadMemory;
   readonly codec: ControlCodec;
-  readonly toController: Pick<ToController, 'forward'>;
+  readonly toController: Pick<ControllerClient, 'forward'>;
   readonly defer: (run: () => void) => void;
   readonly fatal: (error: unknown) => void;
 }

@@ -58,7 +58,7 @@ export class DirectoryMonitor {
   private hasWarnedOfSpace = false;
   private isFull = false;
   /** The longest wait of an operation in flight, as a fraction of its timeout. */
-  private overdue = 0;
+  private overdueRatio = 0;
   private sinceSlowMs = Number.POSITIVE_INFINITY;
   private sinceUnwritableMs = Number.POSITIVE_INFINITY;
   private recoveryMs = 0;
@@ -88,21 +88,21 @@ export class DirectoryMonitor {
   }
 
   private checkOperations(): void {
-    const wasHung = this.overdue >= 1;
-    this.overdue = 0;
+    const wasHung = this.overdueRatio >= 1;
+    this.overdueRatio = 0;
     for (const watched of this.watched) {
       const operation = Atomics.load(watched.cell, 0);
       watched.waitedMs = operation !== 0 && operation === watched.operation ? watched.waitedMs + this.intervalMs : 0;
       watched.operation = operation;
       const timeouts = watched.isWrite ? 1 : otherOperationTimeouts;
-      this.overdue = Math.max(this.overdue, watched.waitedMs / (timeouts * this.timeoutMs));
+      this.overdueRatio = Math.max(this.overdueRatio, watched.waitedMs / (timeouts * this.timeoutMs));
     }
     this.options.health.setWritesHung(
       this.watched.some(({ isWrite, waitedMs }) => isWrite && waitedMs >= this.timeoutMs),
     );
-    this.sinceSlowMs = this.overdue >= slowFraction ? 0 : this.sinceSlowMs + this.intervalMs;
+    this.sinceSlowMs = this.overdueRatio >= slowFraction ? 0 : this.sinceSlowMs + this.intervalMs;
     this.sinceUnwritableMs += this.intervalMs;
-    if (wasHung === this.overdue >= 1) return;
+    if (wasHung === this.overdueRatio >= 1) return;
     const { logger, path: directory, timeoutMs } = this.options;
     if (wasHung) logger.info({ directory }, 'a hung log directory is responding again');
     else logger.error({ directory, timeoutMs }, 'a log directory is hung; replicas on healthy disks take over');
@@ -153,7 +153,7 @@ export class DirectoryMonitor {
   }
 
   private condition(): number {
-    if (this.overdue >= 1) return directoryCondition.hung;
+    if (this.overdueRatio >= 1) return directoryCondition.hung;
     if (this.isFull) return directoryCondition.full;
     if (this.sinceSlowMs < this.timeoutMs) return directoryCondition.slow;
     return this.sinceUnwritableMs <= this.recoveryMs ? directoryCondition.recovering : directoryCondition.healthy;

@@ -14,7 +14,7 @@ export class DynamicConfigWarnings {
   private readonly config: BrokerConfig;
   private readonly logger: Logger;
   private seen = noDynamicConfigs;
-  private told: ReadonlyMap<string, string> = new Map();
+  private warned: ReadonlyMap<string, string> = new Map();
 
   constructor(config: BrokerConfig, logger: Logger) {
     this.config = config;
@@ -31,8 +31,8 @@ export class DynamicConfigWarnings {
     const isUseful = (name: string): boolean =>
       !passedOver.has(name) && !keysWithoutLiveEffect.has(name) && (hasEffect(name) || unnamedKeys.has(name));
     const useless = new Map([...clusterWide, ...ofBroker].filter(([name]) => !isUseful(name) && !isMirrorConfig(name)));
-    const keys = [...useless.keys()].filter((name) => useless.get(name) !== this.told.get(name)).sort();
-    this.told = useless;
+    const keys = [...useless.keys()].filter((name) => useless.get(name) !== this.warned.get(name)).sort();
+    this.warned = useless;
     if (keys.length > 0) this.logger.warn({ keys }, 'a configuration change has no effect on this broker');
   }
 }

@@ -2,7 +2,7 @@
 export const exitStatus = { ok: 0, refused: 1, directoriesFailed: 1, usage: 2, fatal: 3 } as const;
 
 /** Ends the process with a line that gives the reason. */
-export function refuse(status: number, error: unknown): never {
+export function exitWithError(status: number, error: unknown): never {
   process.stderr.write(`millrace: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exit(status);
 }

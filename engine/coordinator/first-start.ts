@@ -47,11 +47,11 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
   const isAllowed = file === undefined || config.values.boolean('millrace.format.new.directories');
   const used = paths.map((path) => ({ path, names: dataIn(path, found.get(path) ?? []) }));
   const inUse = used.find(({ names }) => names.length > 0);
-  if (isAllowed && isAlone(config) && inUse === undefined) return true;
+  if (isAllowed && isStandalone(config) && inUse === undefined) return true;
   const reason =
     inUse === undefined
       ? `If this node has data, check log.dirs and whether its disks are mounted.${relativeHint(config)}`
-      : `${inUse.path} holds ${shownNames(inUse.names)}: a node never formats a directory with files in it by itself.`;
+      : `${inUse.path} holds ${formatNames(inUse.names)}: a node never formats a directory with files in it by itself.`;
   const advice =
     file === undefined
       ? 'Start in another working directory, or specify an empty directory with --override log.dirs=PATH'
@@ -80,7 +80,7 @@ function rejectEncodingMismatch(directories: readonly string[]): void {
 }
 
 /** Whether the configuration names no other node of the quorum. */
-function isAlone(config: BrokerConfig): boolean {
+function isStandalone(config: BrokerConfig): boolean {
   if (!config.isController || config.voters.length > 1) return false;
   if (config.voters.length === 1) return true;
   const ports = [...config.controllerListeners, ...config.advertisedControllerListeners].map(({ port }) => port);
@@ -100,7 +100,7 @@ function relativeHint({ logDirs, metadataLogDir }: BrokerConfig): string {
 
 /** In a multi-node cluster, suggest only the command to join, because a new cluster would hide the existing one. */
 function formatAdvice(config: BrokerConfig, file: string): string {
-  if (isAlone(config)) {
+  if (isStandalone(config)) {
     const quorum = config.voters.length === 0 ? '--standalone ' : '';
     return `To format a new node, run: ${tool} format ${quorum}-t $(${tool} random-uuid) -c ${quoted(file)}`;
   }
@@ -147,7 +147,7 @@ function dataIn(path: string, names: readonly string[]): string[] {
   });
 }
 
-function shownNames(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length - namesShown;
   return names.slice(0, namesShown).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

@@ -36,7 +36,7 @@ export class HttpThread {
   private isClosing = false;
   /** The port of its first listener; undefined before it listens. */
   port: number | undefined;
-  private readonly first = Promise.withResolvers<void>();
+  private readonly firstStart = Promise.withResolvers<void>();
   private listeners: readonly ConfiguredHttpListener[];
 
   constructor(options: HttpThreadOptions) {
@@ -46,7 +46,7 @@ export class HttpThread {
 
   /** Resolves when the first thread listens, cannot listen, or has died; at once if there are no listeners. */
   get settled(): Promise<void> {
-    return this.first.promise;
+    return this.firstStart.promise;
   }
 
   start(): void {
@@ -56,7 +56,7 @@ export class HttpThread {
 
   private startWhenNeeded(): void {
     this.listeners = [];
-    this.first.resolve();
+    this.firstStart.resolve();
     this.options.whenNeeded?.().then(() => {
       if (!this.isClosing) this.run();
     });
@@ -72,7 +72,7 @@ export class HttpThread {
     this.worker = worker;
     // The thread does not keep the process alive.
     worker.unref();
-    worker.on('message', (report: HttpReport) => this.reported(report));
+    worker.on('message', (report: HttpReport) => this.onReport(report));
     worker.on('error', (error) => logger.error({ err: error }, `the ${name} thread died`));
     worker.on('exit', (code) => this.exited(worker, code));
   }
@@ -97,12 +97,12 @@ export class HttpThread {
     clearTimeout(late);
   }
 
-  private reported(report: HttpReport): void {
+  private onReport(report: HttpReport): void {
     const { listeners } = this;
     const { name, logger, served, notServed, key } = this.options;
     if (report.kind === 'listening') {
       this.port = report.ports[0];
-      this.first.resolve();
+      this.firstStart.resolve();
       logger.info({}, served(listeners.map((each, index) => httpAddress(each, report.ports[index]!))));
     } else if (report.kind === 'warning') {
       logger.warn({ reason: report.reason }, report.message);
@@ -117,7 +117,7 @@ export class HttpThread {
 
   private exited(worker: Worker, code: number): void {
     if (this.worker === worker) this.worker = undefined;
-    this.first.resolve();
+    this.firstStart.resolve();
     if (this.isClosing) return;
     // The thread exited cleanly because it could not open its listeners.
     if (code === 0) {

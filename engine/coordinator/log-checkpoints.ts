@@ -48,7 +48,7 @@ export class LogCheckpoints {
   private readonly logger: Logger;
   private readonly written = new Map<string, Uint8Array>();
   private readonly timers: NodeJS.Timeout[] = [];
-  private turns = Promise.resolve();
+  private queue = Promise.resolve();
 
   constructor(directories: readonly NodeDirectory[], metadata: SharedMetadata, logger: Logger) {
     this.directories = directories;
@@ -95,8 +95,8 @@ export class LogCheckpoints {
 
   /** Runs the task and defers checkpoint writes until it is done, because they could overwrite what it reads. */
   inTurn(task: () => Promise<void>): Promise<void> {
-    this.turns = this.turns.then(task);
-    return this.turns;
+    this.queue = this.queue.then(task);
+    return this.queue;
   }
 
   private async writeAll(which: readonly CheckpointName[], without: ReadonlySet<string>): Promise<void> {

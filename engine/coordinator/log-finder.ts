@@ -79,7 +79,7 @@ export class LogFinder {
     for (const [index, directory] of directories.entries()) {
       await runOrFailDirectory(directory, () => this.findIn(index, directory));
     }
-    for (const future of this.futures) await runOrFailDirectory(future.directory, () => this.settleFuture(future));
+    for (const future of this.futures) await runOrFailDirectory(future.directory, () => this.resolveFutureLog(future));
     if (directories.some(({ disk }) => !disk.isOnline())) await this.markMissingAsLost();
     for (const log of this.missing) this.expectRecords(log);
   }
@@ -112,7 +112,7 @@ export class LogFinder {
       else if (parsed.kind === 'future') {
         this.futures.push(log);
         logs.add(plainName(log));
-      } else if (parsed.kind === 'partition' && (await this.found(log))) logs.add(name);
+      } else if (parsed.kind === 'partition' && (await this.onFound(log))) logs.add(name);
     }
     if (strays.length > 0) {
       const fields = { directory: directory.path, count: strays.length, logs: strays.slice(0, maxStraysLogged) };
@@ -145,7 +145,7 @@ export class LogFinder {
   }
 
   /** Registers a log, and returns whether it is in use. */
-  private async found(log: FoundLog): Promise<boolean> {
+  private async onFound(log: FoundLog): Promise<boolean> {
     const { runtime } = this.options.metadata;
     const row = this.rowOf(log);
     if (row < 0) {
@@ -161,7 +161,7 @@ export class LogFinder {
       if (!isTheOne) return false;
       Atomics.sub(new Int32Array(other.logsWord), 0, 1);
     }
-    this.take(row, log);
+    this.adopt(row, log);
     return true;
   }
 
@@ -175,13 +175,13 @@ export class LogFinder {
     if (row < 0 || runtime.logDirectory(row) !== -1) return;
     if (!log.directory.isClean && partitions.replicaCount(row) === 1) return;
     const none = new Map<string, number>();
-    this.take(row, {
+    this.adopt(row, {
       ...log,
       offsets: { ...log.offsets, logStartOffset: none, cleanedOffset: none },
     });
   }
 
-  private take(row: PartitionRow, log: FoundLog): void {
+  private adopt(row: PartitionRow, log: FoundLog): void {
     const { runtime } = this.options.metadata;
     const { index, directory, offsets } = log;
     const name = plainName(log);
@@ -203,7 +203,7 @@ export class LogFinder {
    * A move resumes if the current log exists or may be in an offline directory. Otherwise the future log is promoted,
    * but only if it was assigned at the controller, which proves that it had caught up.
    */
-  private async settleFuture(future: FoundLog): Promise<void> {
+  private async resolveFutureLog(future: FoundLog): Promise<void> {
     const { metadata, directories, logger } = this.options;
     const { index, directory, name, parsed, offsets } = future;
     const row = this.rowOf(future);
@@ -217,7 +217,7 @@ export class LogFinder {
         'a future log replaces the missing current log',
       );
       // The log may have been truncated when the process ended, so all of it is verified.
-      this.take(row, { ...future, offsets: { ...offsets, recoveryPoint: new Map() } });
+      this.adopt(row, { ...future, offsets: { ...offsets, recoveryPoint: new Map() } });
     } else if (isPossible && (current >= 0 || isLost)) {
       const topicId = metadata.topics.idOf(metadata.partitions.topicRow(row));
       const known = futureDirectoryName(parsed.topic, parsed.partition, topicId);

@@ -15,7 +15,7 @@ export async function withAdvertisedHosts(config: BrokerConfig): Promise<BrokerC
  * Adds the resolved addresses of the hosts in `max.connections.per.ip.overrides`. Throws ConfigError for an unknown
  * host.
  */
-export async function withExceptionalHosts(config: BrokerConfig): Promise<BrokerConfig> {
+export async function withResolvedOverrides(config: BrokerConfig): Promise<BrokerConfig> {
   const overrides = new Map(config.maxConnectionsPerIpOverrides);
   for (const [host, count] of config.maxConnectionsPerIpOverrides) {
     if (addressBytes(host) !== null) continue;

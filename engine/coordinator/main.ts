@@ -10,14 +10,14 @@ import { protocolWarnings } from '../security/protocols.ts';
 import type { ControlCodec } from '../threads/mesh.ts';
 import { withAddresses } from './addresses.ts';
 import type { choosePorts } from './chosen-ports.ts';
-import { exitStatus, refuse } from './exit.ts';
+import { exitStatus, exitWithError } from './exit.ts';
 import { Node } from './node.ts';
 import { notifySystemdReady } from './notify-systemd.ts';
 import type { Settings } from './settings.ts';
 import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
-import { openListeners } from './supported.ts';
+import { unauthenticatedListeners } from './supported.ts';
 import { millraceVersion } from './version.ts';
 
 export interface MainOptions {
@@ -53,7 +53,7 @@ export async function main(options: MainOptions): Promise<void> {
   for (const missing of options.missingNatives)
     logger.warn({}, `using a JavaScript fallback for a native package: ${missing}`);
   const isGuarded = config.values.text('authorizer.class.name') !== '';
-  for (const { listener, host } of isGuarded ? [] : openListeners(config)) {
+  for (const { listener, host } of isGuarded ? [] : unauthenticatedListeners(config)) {
     logger.warn(
       { listener, host },
       'any client that reaches this listener has full access, because authentication is not required',
@@ -93,7 +93,7 @@ export async function main(options: MainOptions): Promise<void> {
   try {
     await node.start();
   } catch (error) {
-    refuse(exitStatus.refused, error);
+    exitWithError(exitStatus.refused, error);
   }
   // Install the signal handlers before logging readiness, because a script that waits for that line may stop the node
   // at once.
@@ -103,10 +103,10 @@ export async function main(options: MainOptions): Promise<void> {
   // A script that waits for the readiness line may also use the HTTP ports at once.
   await node.httpSettled();
   const served = config.isBroker ? config.brokerListeners : config.controllerListeners;
-  logger.info({ nodeId: config.nodeId, startMs }, `serving on ${shownListeners(served)}`);
+  logger.info({ nodeId: config.nodeId, startMs }, `serving on ${formatListeners(served)}`);
   if (options.settings.isJson) await printStart(node, config, logger);
   else printReady(process.env.MILLRACE_READY_MESSAGE);
-  notifySystemdReady(`serving on ${shownListeners(served)}`, logger);
+  notifySystemdReady(`serving on ${formatListeners(served)}`, logger);
   collectWhenIdle();
 }
 
@@ -114,7 +114,7 @@ function givenLogLevel(): LogLevel {
   try {
     return logLevelOf(process.env.MILLRACE_LOG_LEVEL);
   } catch (error) {
-    return refuse(exitStatus.usage, error);
+    return exitWithError(exitStatus.usage, error);
   }
 }
 
@@ -122,14 +122,14 @@ function checkLogFormat(): void {
   const text = process.env.MILLRACE_LOG_FORMAT ?? '';
   if (text === '' || namedLogFormat() !== undefined) return;
   const message = `MILLRACE_LOG_FORMAT is ${text}, which is not a log format: use one of ${logFormats.join(', ')}`;
-  refuse(exitStatus.usage, new Error(message));
+  exitWithError(exitStatus.usage, new Error(message));
 }
 
 async function addressesOf(given: BrokerConfig): ReturnType<typeof choosePorts> {
   try {
     return await withAddresses(given);
   } catch (error) {
-    return refuse(exitStatus.refused, error);
+    return exitWithError(exitStatus.refused, error);
   }
 }
 
@@ -147,7 +147,7 @@ function nativesOf({ isPortable, missingNatives }: MainOptions): string {
 function logStart(node: Node, config: BrokerConfig, natives: string, logger: Logger): void {
   const { clusterId, shards, directories } = node.facts;
   const version = millraceVersion();
-  const controllers = shownListeners(config.controllerListeners);
+  const controllers = formatListeners(config.controllerListeners);
   logger.info(
     {
       version,
@@ -169,7 +169,7 @@ function logStart(node: Node, config: BrokerConfig, natives: string, logger: Log
   }
 }
 
-function shownListeners(endpoints: readonly ConfiguredEndpoint[]): string {
+function formatListeners(endpoints: readonly ConfiguredEndpoint[]): string {
   return endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`).join(', ');
 }
 

@@ -8,8 +8,8 @@ import { Controller } from '../controller/controller.ts';
 import type { ControllerObserver } from '../controller/controller-observer.ts';
 import { HostMonitor } from '../controller/host-monitor.ts';
 import type { IsListening } from '../controller/reachable-brokers.ts';
+import type { ControllerClient } from '../controller-access/channel/controller-client.ts';
 import { LeaderChangeListener } from '../controller-access/channel/leader-change-listener.ts';
-import type { ToController } from '../controller-access/channel/to-controller.ts';
 import { sharedMs, systemClock } from '../io/clock.ts';
 import { digests } from '../io/digests.ts';
 import { jsonLogs } from '../io/json-log.ts';
@@ -63,7 +63,7 @@ export interface MetadataSideOptions {
   hostsChanged(): void;
 }
 
-function askBroker(config: BrokerConfig, { isListening }: NodeNetwork): IsListening {
+function brokerProbe(config: BrokerConfig, { isListening }: NodeNetwork): IsListening {
   return ({ endpoints }, onResponse) => {
     const endpoint = interBrokerEndpoint(config, endpoints);
     if (endpoint === undefined) onResponse(null);
@@ -73,9 +73,9 @@ function askBroker(config: BrokerConfig, { isListening }: NodeNetwork): IsListen
 
 /** Limits how many partitions clients may change. Only the active controller counts them. */
 function mutationQuotas({ values }: BrokerConfig): Quotas {
-  const savedMs =
+  const burstMs =
     values.number('controller.quota.window.num') * values.number('controller.quota.window.size.seconds') * 1000;
-  return new Quotas(new QuotaCells(QuotaCells.allocate(), sharedMs, savedMs));
+  return new Quotas(new QuotaCells(QuotaCells.allocate(), sharedMs, burstMs));
 }
 
 /** The quorum side of a node: the metadata log, its image, the controller and the controller's listener. */
@@ -90,7 +90,7 @@ export class MetadataSide {
   controller!: Controller;
   private quorum!: Quorum;
   /** This node's channels to the active controller, whichever node that is. */
-  toController!: ToController;
+  toController!: ControllerClient;
   private readonly options: MetadataSideOptions;
   private sockets: ControllerSockets | undefined;
   private quorumMonitor: QuorumMonitor | undefined;
@@ -184,7 +184,7 @@ export class MetadataSide {
       maxIdleIntervalMs: config.values.number('metadata.max.idle.interval.ms'),
       observer: this.options.observer,
       // Only a node that can lead must know which brokers it can reach.
-      ...(config.isController ? { isListening: askBroker(config, network) } : {}),
+      ...(config.isController ? { isListening: brokerProbe(config, network) } : {}),
       hosts: this.hosts,
       committed: (changes) => {
         if (changes.brokersChanged) this.hosts?.update(this.image.committed.brokers);

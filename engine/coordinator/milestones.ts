@@ -1,4 +1,4 @@
-interface Expected {
+interface Milestone {
   left: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -6,7 +6,7 @@ interface Expected {
 
 /** Named events that startup and shutdown wait for. */
 export class Milestones {
-  private readonly waiting = new Map<string, Expected>();
+  private readonly waiting = new Map<string, Milestone>();
 
   /** Resolves when `count` events of a kind have been noted. */
   expect(kind: string, count: number): Promise<void> {

@@ -16,7 +16,7 @@ export class MirrorThread {
   private readonly image: CommittedView;
   private readonly thread: ClientThread;
   /** The mirrored topics that the thread knows. */
-  private readonly told = new Set<string>();
+  private readonly sent = new Set<string>();
   private readonly changed = new Set<string>();
   private timer: NodeJS.Timeout | undefined;
 
@@ -45,7 +45,7 @@ export class MirrorThread {
       ...changedPartitions.keys().map((id) => this.image.topics.get(id)?.name ?? ''),
       ...changedConfigs.values().map(({ type, name }) => (type === configResourceType.topic ? name : '')),
     ];
-    for (const name of names) if (this.told.has(name) || isMirrored(this.image, name)) this.changed.add(name);
+    for (const name of names) if (this.sent.has(name) || isMirrored(this.image, name)) this.changed.add(name);
     if (this.changed.size > 0 || changedConfigs.size > 0 || brokersChanged) {
       this.timer ??= setTimeout(() => this.send(), gatherMs).unref();
     }
@@ -68,8 +68,8 @@ export class MirrorThread {
     const topics = new Map(this.changed.values().map((name) => [name, mirroredTopicIn(image, name, this.nodeId)]));
     this.changed.clear();
     for (const [name, topic] of topics) {
-      if (topic === null) this.told.delete(name);
-      else this.told.add(name);
+      if (topic === null) this.sent.delete(name);
+      else this.sent.add(name);
     }
     const configs = new Map(
       image

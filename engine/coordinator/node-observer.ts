@@ -77,7 +77,7 @@ export class NodeObserver {
   }
 
   /** The observer that records the controller's metrics. */
-  get ofController(): NonNullable<ConstructorParameters<typeof Controller>[0]['observer']> {
+  get controllerObserver(): NonNullable<ConstructorParameters<typeof Controller>[0]['observer']> {
     return {
       onResponse: (apiKey, response) => this.metrics.countErrorsIn(apiKey, response),
       appended: (endOffset) => this.commitTimes.appended(endOffset),
@@ -88,14 +88,14 @@ export class NodeObserver {
 
   watch(parts: ObservedParts): void {
     this.parts = parts;
-    this.timer = setInterval(() => this.look(), limits.pulseIntervalMs);
+    this.timer = setInterval(() => this.sample(), limits.pulseIntervalMs);
     this.timer.unref();
   }
 
   /** Marks the node as running, and starts serving metrics. */
   serve(clusterId: string, directories: readonly NodeDirectory[], metadata: () => MetadataDescription): void {
     this.state = brokerState.running;
-    this.look();
+    this.sample();
     const { config, shards, failures, logger, metricsEntry } = this.options;
     const listener = config.metricsListener;
     const { values } = config;
@@ -150,7 +150,7 @@ export class NodeObserver {
   /** Sets the broker state during shutdown. */
   enter(state: number): void {
     this.state = state;
-    this.look();
+    this.sample();
     // The polled components are being closed.
     if (state === brokerState.shuttingDown) clearInterval(this.timer);
   }
@@ -165,7 +165,7 @@ export class NodeObserver {
     this.cells.set('uncleanElections', this.cells.get('uncleanElections') + uncleanElections);
   }
 
-  private look(): void {
+  private sample(): void {
     const { cells, parts, options } = this;
     if (parts === undefined) return;
     const { raft, image, controller } = parts;
@@ -201,10 +201,10 @@ export class NodeObserver {
     const { shards, failures } = this.options;
     for (let shard = 0; shard < runningShards; shard++) {
       const lateMs = failures.pulseMonitor.silentMs(shard);
-      this.cells.setOfShard(shard, 'isAlive', lateMs !== undefined);
-      this.cells.setOfShard(shard, 'lateMs', lateMs ?? 0);
-      this.cells.setOfShard(shard, 'deaths', failures.deathsOf(shard));
-      this.cells.setOfShard(shard, 'load', failures.pulseMonitor.loadOf(shard));
+      this.cells.setShardField(shard, 'isAlive', lateMs !== undefined);
+      this.cells.setShardField(shard, 'lateMs', lateMs ?? 0);
+      this.cells.setShardField(shard, 'deaths', failures.deathsOf(shard));
+      this.cells.setShardField(shard, 'load', failures.pulseMonitor.loadOf(shard));
     }
     this.cells.set('unstartedShards', shards - runningShards);
     this.cells.set('shardsInUse', shardsInUse);

@@ -80,7 +80,7 @@ export class Node {
     });
     this.metadata = new MetadataSide({
       node: options,
-      observer: this.observer.ofController,
+      observer: this.observer.controllerObserver,
       clientLog,
       committed: (changes) => this.committed(changes),
       hostsChanged: () => this.broker?.hostsChanged(),

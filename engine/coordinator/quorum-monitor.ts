@@ -29,10 +29,10 @@ const checksBeforeWarning = 3;
 export class QuorumMonitor {
   readonly #options: QuorumMonitorOptions;
   #timer: Timer | null = null;
-  #leaderless = 0;
+  #leaderlessChecks = 0;
   /** The last logged problem, or empty if there is none. */
   #logged = '';
-  #isAsking = false;
+  #isProbing = false;
   #isClosed = false;
 
   constructor(options: QuorumMonitorOptions) {
@@ -55,20 +55,20 @@ export class QuorumMonitor {
   #check(): void {
     const { hasLeader, logger } = this.#options;
     if (!hasLeader()) {
-      this.#leaderless += 1;
-      if (this.#leaderless >= checksBeforeWarning && !this.#isAsking) this.#ask();
+      this.#leaderlessChecks += 1;
+      if (this.#leaderlessChecks >= checksBeforeWarning && !this.#isProbing) this.#probe();
       return;
     }
-    this.#leaderless = 0;
+    this.#leaderlessChecks = 0;
     if (this.#logged !== '') logger.info({}, 'the metadata quorum has a leader');
     this.#logged = '';
   }
 
-  #ask(): void {
+  #probe(): void {
     const controllers = this.#options.controllers();
     const statuses: string[] = [];
     let left = controllers.length;
-    this.#isAsking = left > 0;
+    this.#isProbing = left > 0;
     for (const [index, { nodeId, host, port }] of controllers.entries()) {
       this.#options.isListening(host, port, (isListening) => {
         statuses[index] = `${nodeId < 0 ? '' : `node ${nodeId} at `}${host}:${port} ${describeProbe(isListening)}`;
@@ -79,8 +79,8 @@ export class QuorumMonitor {
   }
 
   #log(statuses: string): void {
-    this.#isAsking = false;
-    if (this.#isClosed || this.#leaderless === 0 || statuses === this.#logged) return;
+    this.#isProbing = false;
+    if (this.#isClosed || this.#leaderlessChecks === 0 || statuses === this.#logged) return;
     this.#logged = statuses;
     this.#options.logger.warn(
       {},

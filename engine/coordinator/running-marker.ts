@@ -25,7 +25,7 @@ interface Marker {
 
 /** To be called before anything is acknowledged under the epoch. */
 export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: number): Promise<void> {
-  const place = placeOf(path);
+  const place = fingerprintOf(path);
   if (place === undefined || !disk.isOnline()) return;
   const marker: Marker = { version: 0, brokerEpoch, place };
   const bytes = new TextEncoder().encode(`${JSON.stringify(marker)}\n`);
@@ -36,7 +36,7 @@ export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: nu
 
 /** The previous process's broker epoch if it was killed since the last boot, otherwise -1. Throws DiskError. */
 export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promise<number> {
-  const place = placeOf(path);
+  const place = fingerprintOf(path);
   if (place === undefined) return -1;
   try {
     const bytes = await promised<Uint8Array>((done) => disk.readFile(runningMarkerName, markerMaxBytes, done));
@@ -52,7 +52,7 @@ export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promi
  * Removes the marker at shutdown, or after a failed write, when other writes may be lost too. It bypasses the Disk,
  * which then rejects all operations.
  */
-export function forgetRunning({ path }: NodeDirectory, logger: Logger): void {
+export function removeRunningMarker({ path }: NodeDirectory, logger: Logger): void {
   try {
     rmSync(join(path, runningMarkerName), { force: true });
   } catch (error) {
@@ -77,7 +77,7 @@ function markerOf(text: string): Marker | undefined {
  * Combines the boot ID with the file identity of meta.properties, which differs in a copied or restored directory.
  * Undefined if the system does not provide them.
  */
-function placeOf(path: string): string | undefined {
+function fingerprintOf(path: string): string | undefined {
   try {
     const { dev, ino, birthtimeMs } = statSync(join(path, metaPropertiesFileName));
     return [readFileSync(bootIdPath, 'latin1').trim(), dev, ino, Math.trunc(birthtimeMs)].join('/');

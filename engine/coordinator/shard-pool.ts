@@ -109,7 +109,7 @@ export class ShardPool {
   }
 
   /** Disables restarts for shutdown. */
-  expectEnds(): void {
+  expectExits(): void {
     this.isClosing = true;
   }
 

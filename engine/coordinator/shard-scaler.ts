@@ -47,9 +47,9 @@ export class ShardScaler {
   /** For each shard, the earliest time at which it may take part in another split. */
   private readonly cooldownUntilMs: number[] = [];
   /** The time since which the load has been low enough to merge the last active shard into another. */
-  private calmSinceMs = Number.POSITIVE_INFINITY;
+  private lowLoadSinceMs = Number.POSITIVE_INFINITY;
   /** Shards that are no longer in use but have kept slots, with the time of the next try. */
-  private readonly unemptied = new Map<ThreadIndex, number>();
+  private readonly undrained = new Map<ThreadIndex, number>();
   private whenStopped: (() => void) | undefined;
 
   constructor(options: ShardScalerOptions) {
@@ -134,8 +134,8 @@ export class ShardScaler {
       return;
     }
     placement.shardsInUse = Math.max(placement.shardsInUse, to + 1);
-    this.unemptied.delete(to);
-    this.calmSinceMs = Number.POSITIVE_INFINITY;
+    this.undrained.delete(to);
+    this.lowLoadSinceMs = Number.POSITIVE_INFINITY;
     const connections = split.connections.length;
     if (connections > 0) moveConnections(from, to, split.connections);
     this.handOff(from, to, split.slots, (slots) => {
@@ -152,33 +152,33 @@ export class ShardScaler {
     const { placement, logger } = this.options;
     const last = placement.shardsInUse - 1;
     const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last);
-    this.calmSinceMs = to === undefined ? Number.POSITIVE_INFINITY : Math.min(this.calmSinceMs, nowMs);
-    if (to === undefined || nowMs - this.calmSinceMs < scalingLimits.mergeAfterMs) {
-      this.retryUnemptied(loads, nowMs);
+    this.lowLoadSinceMs = to === undefined ? Number.POSITIVE_INFINITY : Math.min(this.lowLoadSinceMs, nowMs);
+    if (to === undefined || nowMs - this.lowLoadSinceMs < scalingLimits.mergeAfterMs) {
+      this.retryUndrained(loads, nowMs);
       return;
     }
     if (nowMs < (this.cooldownUntilMs[to] ?? 0) || nowMs < (this.cooldownUntilMs[last] ?? 0)) return;
     placement.shardsInUse = last;
     logger.info({ from: last, to, shardsInUse: last }, 'a shard is no longer needed');
-    this.empty(last, to);
+    this.drain(last, to);
   }
 
-  private retryUnemptied(loads: readonly number[], nowMs: number): void {
-    for (const [from, dueMs] of this.unemptied) {
+  private retryUndrained(loads: readonly number[], nowMs: number): void {
+    for (const [from, dueMs] of this.undrained) {
       const to = nowMs < dueMs ? undefined : partnerOf(from, loads, this.options.placement.shardsInUse);
       if (to === undefined) continue;
-      this.empty(from, to);
+      this.drain(from, to);
       return;
     }
   }
 
-  private empty(from: ThreadIndex, to: ThreadIndex): void {
+  private drain(from: ThreadIndex, to: ThreadIndex): void {
     const { placement, clock, moveConnections } = this.options;
     const slots = placement.slotsHandedTo(from);
     moveConnections(from, to, 'all');
     this.handOff(from, to, slots, (moved) => {
-      if (moved === slots.length) this.unemptied.delete(from);
-      else this.unemptied.set(from, clock.monotonicMs() + scalingLimits.mergeAfterMs);
+      if (moved === slots.length) this.undrained.delete(from);
+      else this.undrained.set(from, clock.monotonicMs() + scalingLimits.mergeAfterMs);
     });
   }
 

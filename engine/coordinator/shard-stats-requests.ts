@@ -4,7 +4,7 @@ import type { ShardCommand } from '../shard/shard-task.ts';
 /** Collects statistics on resource usage and pending work from the shards. */
 export class ShardStatsRequests {
   private readonly send: (shard: number, command: ShardCommand) => void;
-  private number = 0;
+  private requestNumber = 0;
   private readonly waiting = new Map<number, (stats: ShardStats) => void>();
 
   constructor(send: (shard: number, command: ShardCommand) => void) {
@@ -12,13 +12,13 @@ export class ShardStatsRequests {
   }
 
   ask(shards: number): Promise<ShardStats[]> {
-    const ofShard = (shard: number): Promise<ShardStats> =>
+    const getShardField = (shard: number): Promise<ShardStats> =>
       new Promise((resolve) => {
-        this.number += 1;
-        this.waiting.set(this.number, resolve);
-        this.send(shard, { kind: 'stats', number: this.number });
+        this.requestNumber += 1;
+        this.waiting.set(this.requestNumber, resolve);
+        this.send(shard, { kind: 'stats', number: this.requestNumber });
       });
-    return Promise.all(Array.from({ length: shards }, (_, shard) => ofShard(shard)));
+    return Promise.all(Array.from({ length: shards }, (_, shard) => getShardField(shard)));
   }
 
   onResponse(number: number, stats: ShardStats): void {

@@ -28,7 +28,7 @@ const coordinatorArenaSlabs = 16;
 const listenRetryMs = 250;
 
 /** The shard settings that are known before the tasks start. */
-export interface ShardFacts {
+export interface ShardSetup {
   readonly node: NodeOptions;
   /** The maximum number of shards of the node. */
   readonly shards: number;
@@ -42,7 +42,7 @@ export interface ShardFacts {
   readonly tls: ReadonlyMap<string, TlsMaterial>;
 }
 
-export interface ShardThreadsOptions extends ShardFacts, Pick<HandoffsOptions, 'pausePublisher' | 'resumePublisher'> {
+export interface ShardThreadsOptions extends ShardSetup, Pick<HandoffsOptions, 'pausePublisher' | 'resumePublisher'> {
   readonly placement: ShardPlacement;
   readonly metadata: () => MetadataDescription;
   readonly clusterId: () => string;
@@ -90,7 +90,7 @@ export class ShardThreads {
       logger: options.node.logger,
       taskOf: (shard) => this.taskOf(shard),
       connectionCounts: failures.connectionCounts,
-      onReport: (shard, report) => this.reported(shard, report),
+      onReport: (shard, report) => this.onReport(shard, report),
       onDeath: (shard, error) => this.died(shard, error),
     });
     this.handoffs = new Handoffs({ ...options, send: (shard, command) => this.pool.send(shard, command) });
@@ -163,7 +163,7 @@ export class ShardThreads {
     clearInterval(this.scalerTimer);
     await new Promise<void>((resolve) => this.scaler.stop(resolve));
     const shards = placement.runningShards;
-    this.pool.expectEnds();
+    this.pool.expectExits();
     this.isStopping = true;
     for (let shard = 0; shard < shards; shard++) {
       if (this.pool.isAlive(shard)) this.closing.add(shard);
@@ -189,7 +189,7 @@ export class ShardThreads {
     const { node, reusePort, placement } = this.options;
     // Only home shards listen. Without SO_REUSEPORT, one shard listens for all.
     if (shard >= (reusePort ? placement.homeShards : 1)) {
-      this.reported(shard, { kind: 'listening' });
+      this.onReport(shard, { kind: 'listening' });
       return;
     }
     const listeners = node.config.brokerListeners.map(({ listener, host, port }) => ({ name: listener, host, port }));
@@ -241,7 +241,7 @@ export class ShardThreads {
     };
   }
 
-  private reported(shard: number, report: ShardReport): void {
+  private onReport(shard: number, report: ShardReport): void {
     switch (report.kind) {
       case 'segmentsAdded':
         this.options.segmentsAdded(shard, report.number);
@@ -315,7 +315,7 @@ export class ShardThreads {
     const { failures, directories, node } = this.options;
     const survives = failures.died(shard);
     if (this.isStopping) {
-      this.reported(shard, { kind: 'closed', failedDirectories: [...directories.keys()] });
+      this.onReport(shard, { kind: 'closed', failedDirectories: [...directories.keys()] });
       return false;
     }
     if (!survives || !this.isListening) {

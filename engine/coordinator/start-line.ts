@@ -37,15 +37,18 @@ function startLine(config: BrokerConfig, clusterId: string, httpPort: number | u
   const { host, port } = served!;
   const httpHost = config.metricsListener?.host ?? '';
   return {
-    bootstrap: `${inAddress(host)}:${port}`,
+    bootstrap: `${bracketIpv6(host)}:${port}`,
     port,
     pid: process.pid,
     nodeId: config.nodeId,
     clusterId,
-    http: httpPort === undefined ? null : `http://${inAddress(isAny(httpHost) ? '127.0.0.1' : httpHost)}:${httpPort}`,
+    http:
+      httpPort === undefined
+        ? null
+        : `http://${bracketIpv6(isWildcard(httpHost) ? '127.0.0.1' : httpHost)}:${httpPort}`,
     dataDirectory: resolve(config.logDirs[0]!),
   };
 }
 
-const inAddress = (host: string): string => (host.includes(':') ? `[${host}]` : host);
-const isAny = (host: string): boolean => ['', '0.0.0.0', '::'].includes(host);
+const bracketIpv6 = (host: string): string => (host.includes(':') ? `[${host}]` : host);
+const isWildcard = (host: string): boolean => ['', '0.0.0.0', '::'].includes(host);

@@ -63,7 +63,7 @@ function authenticationProblems(config: BrokerConfig): string[] {
 }
 
 /** Listeners that other machines can reach, and that do not ask clients to authenticate. */
-export function openListeners(config: BrokerConfig): ConfiguredEndpoint[] {
+export function unauthenticatedListeners(config: BrokerConfig): ConfiguredEndpoint[] {
   const effective = resolveBroker(config, noDynamicConfigs);
   return config.listeners.filter(({ listener, host, securityProtocol }) => {
     if (isLoopback(host) || usesSasl(securityProtocol)) return false;

@@ -57,7 +57,7 @@ export class TlsStores {
     // Values are immutable, and replaced when they change.
     if (clusterWide === dynamic.clusterWide && ofBroker === dynamic.ofBroker) return;
     this.effective = resolveBroker(this.options.config, { clusterWide, ofBroker });
-    this.readAgain();
+    this.reload();
   }
 
   close(): void {
@@ -81,12 +81,12 @@ export class TlsStores {
       const interval = this.options.checkIntervalMs ?? defaultCheckIntervalMs;
       this.watched.set(
         location,
-        watchFile(location, { interval, persistent: false }, () => this.readAgain()),
+        watchFile(location, { interval, persistent: false }, () => this.reload()),
       );
     }
   }
 
-  private readAgain(): void {
+  private reload(): void {
     for (const listener of this.listeners) this.reading = this.reading.then(() => this.renew(listener));
   }
 

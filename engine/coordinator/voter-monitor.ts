@@ -23,7 +23,7 @@ export class VoterMonitor {
   private readonly options: VoterMonitorOptions;
   private timer: Timer | undefined;
   private checks = 0;
-  private isWarned = false;
+  private hasWarned = false;
 
   constructor(options: VoterMonitorOptions) {
     this.options = options;
@@ -46,12 +46,12 @@ export class VoterMonitor {
     if (seen.leaderId < 0 || seen.voters.length === 0) return false;
     const missing = missingVote(seen);
     if (missing === null) {
-      if (this.isWarned) logger.info({}, 'this controller is now a voter');
+      if (this.hasWarned) logger.info({}, 'this controller is now a voter');
       return true;
     }
     this.checks += 1;
-    if (this.isWarned || this.checks < checksBeforeWarning[joins ? 'byItself' : 'byCommand']) return false;
-    this.isWarned = true;
+    if (this.hasWarned || this.checks < checksBeforeWarning[joins ? 'byItself' : 'byCommand']) return false;
+    this.hasWarned = true;
     logger.warn({}, this.adviceFor(missing, seen));
     return false;
   }

@@ -8,7 +8,7 @@ import type { ListedGroup } from '../protocol/generated/list-groups-response.js'
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './classic-member.ts';
-import { ofOtherType } from './lookup.ts';
+import { wrongTypeError } from './lookup.ts';
 import { removePendingJoin } from './rebalance.ts';
 import { appendInBatches, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
@@ -21,7 +21,7 @@ export function describeGroups(context: GroupContext, groupIds: readonly string[
     const group = context.groups.get(groupId);
     if (group === undefined || group.state === 'Dead') {
       const isOther = context.batched.get(groupId)?.isRecorded === true;
-      const errorMessage = isOther ? ofOtherType('classic', groupId).errorMessage : null;
+      const errorMessage = isOther ? wrongTypeError('classic', groupId).errorMessage : null;
       return { groupId, groupState: 'Dead', errorCode: errorCode.GROUP_ID_NOT_FOUND, errorMessage };
     }
     return describe(group);

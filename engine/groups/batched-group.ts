@@ -93,13 +93,13 @@ export abstract class BatchedGroup {
     return timer;
   }
 
-  knownTimer(memberId: string, name: string): Deadline | undefined {
+  findTimer(memberId: string, name: string): Deadline | undefined {
     return this.timers.get(memberId)?.get(name);
   }
 
   /** Removes and returns a timer, which the caller must cancel. */
   takeTimer(memberId: string, name: string): Deadline | undefined {
-    const timer = this.knownTimer(memberId, name);
+    const timer = this.findTimer(memberId, name);
     this.timers.get(memberId)?.delete(name);
     return timer;
   }

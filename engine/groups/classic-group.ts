@@ -30,7 +30,7 @@ export interface GroupUsage {
   readonly streams: Record<string, number>;
 }
 
-export const noGroups = (): GroupUsage => ({
+export const emptyUsage = (): GroupUsage => ({
   bytes: 0,
   groups: { Empty: 0, PreparingRebalance: 0, CompletingRebalance: 0, Stable: 0, Dead: 0 },
   consumers: { Empty: 0, Assigning: 0, Reconciling: 0, Stable: 0 },
@@ -67,11 +67,11 @@ export class ClassicGroup {
   /** Topics that its members subscribe to; null if they are not known. */
   subscribed: ReadonlySet<string> | null = null;
   /** The end of PreparingRebalance, even if members are missing. */
-  readonly joinEnd: Deadline;
+  readonly joinDeadline: Deadline;
   /** The end of the wait for the members' SyncGroup. */
-  readonly syncEnd: Deadline;
+  readonly syncDeadline: Deadline;
   #state: GroupState = 'Empty';
-  #isThere = true;
+  #isCounted = true;
   #joining = 0;
   readonly #pendingJoins = new Map<string, Deadline>();
   readonly #usage: GroupUsage;
@@ -79,7 +79,7 @@ export class ClassicGroup {
   /** The latest timestamp in a static member's ID. The next ID gets a later one, even if the clock goes back. */
   lastIssuedMs = 0;
   /** How many members support each protocol. */
-  readonly #supporters = new Map<string, number>();
+  readonly #protocolCounts = new Map<string, number>();
 
   constructor(
     id: string,
@@ -90,8 +90,8 @@ export class ClassicGroup {
     this.id = id;
     this.#usage = usage;
     usage.groups[this.#state] += 1;
-    this.joinEnd = new Deadline(() => joinEnded(this));
-    this.syncEnd = new Deadline(() => syncEnded(this));
+    this.joinDeadline = new Deadline(() => joinEnded(this));
+    this.syncDeadline = new Deadline(() => syncEnded(this));
   }
 
   get state(): GroupState {
@@ -99,7 +99,7 @@ export class ClassicGroup {
   }
 
   set state(state: GroupState) {
-    if (this.#isThere) {
+    if (this.#isCounted) {
       this.#usage.groups[this.#state] -= 1;
       this.#usage.groups[state] += 1;
     }
@@ -175,14 +175,14 @@ export class ClassicGroup {
     if (instanceId !== null) this.#staticMembers.set(instanceId, member.id);
     if (this.members.size === 0) this.protocolType = protocolType;
     this.leaderId ??= member.id;
-    this.#take(member);
+    this.#register(member);
   }
 
   remove(memberId: string): void {
     const member = this.members.get(memberId);
     this.pendingSyncs.delete(memberId);
     if (member === undefined) return;
-    this.#drop(member);
+    this.#unregister(member);
     const { instanceId } = member.membership;
     if (instanceId !== null && this.#staticMembers.get(instanceId) === memberId) this.#staticMembers.delete(instanceId);
     if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null;
@@ -192,8 +192,8 @@ export class ClassicGroup {
   clear(): void {
     for (const id of [...this.members.keys()]) this.remove(id);
     for (const id of [...this.pendingJoins.keys()]) this.removePendingJoin(id);
-    if (this.#isThere) this.#usage.groups[this.#state] -= 1;
-    this.#isThere = false;
+    if (this.#isCounted) this.#usage.groups[this.#state] -= 1;
+    this.#isCounted = false;
   }
 
   addPendingJoin(id: string, end: Deadline): void {
@@ -208,8 +208,8 @@ export class ClassicGroup {
   /** Another process replaced a static member. */
   replace(replaced: ClassicMember, member: ClassicMember): void {
     const wasLeader = this.leaderId === replaced.id;
-    this.#drop(replaced);
-    this.#take(member);
+    this.#unregister(replaced);
+    this.#register(member);
     this.#staticMembers.set(member.membership.instanceId!, member.id);
     if (wasLeader) this.leaderId = member.id;
   }
@@ -233,7 +233,7 @@ export class ClassicGroup {
 
   /** Each member votes for its favourite among the protocols that all members support; the one with most votes wins. */
   selectProtocol(): string {
-    const candidates = new Set([...this.#supporters.keys()].filter((name) => this.#isCommon(name)));
+    const candidates = new Set([...this.#protocolCounts.keys()].filter((name) => this.#isCommon(name)));
     const votes = new Map<string, number>();
     for (const member of this.members.values()) {
       const choice = member.vote(candidates);
@@ -315,10 +315,10 @@ export class ClassicGroup {
   }
 
   #isCommon(name: string): boolean {
-    return (this.#supporters.get(name) ?? 0) === this.members.size;
+    return (this.#protocolCounts.get(name) ?? 0) === this.members.size;
   }
 
-  #take(member: ClassicMember): void {
+  #register(member: ClassicMember): void {
     const { instanceId } = member.membership;
     if (instanceId !== null) this.lastIssuedMs = Math.max(this.lastIssuedMs, issuedAtMs(member.id, instanceId) ?? 0);
     this.members.set(member.id, member);
@@ -326,7 +326,7 @@ export class ClassicGroup {
     this.#count(member.protocols, 1);
   }
 
-  #drop(member: ClassicMember): void {
+  #unregister(member: ClassicMember): void {
     this.setJoining(member, null);
     this.members.delete(member.id);
     this.#usage.bytes -= ownBytesOf(member);
@@ -336,9 +336,9 @@ export class ClassicGroup {
   #count(protocols: readonly MemberProtocol[], by: 1 | -1): void {
     this.#usage.bytes += by * bytesOf(protocols);
     for (const { name } of protocols) {
-      const count = (this.#supporters.get(name) ?? 0) + by;
-      if (count === 0) this.#supporters.delete(name);
-      else this.#supporters.set(name, count);
+      const count = (this.#protocolCounts.get(name) ?? 0) + by;
+      if (count === 0) this.#protocolCounts.delete(name);
+      else this.#protocolCounts.set(name, count);
     }
   }
 }

@@ -24,7 +24,7 @@ export function decide(context: GroupContext, served: BatchedGroup, decision: Gr
     return;
   }
   served.waiting.push(decision);
-  work(context, served);
+  processQueue(context, served);
 }
 
 /**
@@ -61,7 +61,7 @@ export function cancelTimers(context: GroupContext, served: BatchedGroup, member
   for (const timer of served.takeTimers(memberId)) context.deadlines.cancel(timer);
 }
 
-function work(context: GroupContext, served: BatchedGroup): void {
+function processQueue(context: GroupContext, served: BatchedGroup): void {
   while (!served.isWriting && served.waiting.length > 0) {
     if (context.isServing) writeNext(context, served);
     else for (const decision of served.waiting.splice(0)) decision.refuse(errorCode.NOT_COORDINATOR);
@@ -135,7 +135,7 @@ function outcomeOf(context: GroupContext, served: BatchedGroup, decided: readonl
     committed: () => {
       written();
       for (const { committed } of decided) committed();
-      work(context, served);
+      processQueue(context, served);
     },
     failed: (code) => {
       if (code === errorCode.REQUEST_TIMED_OUT) {
@@ -148,12 +148,12 @@ function outcomeOf(context: GroupContext, served: BatchedGroup, decided: readonl
         served.alone = decided.length;
         waiting.unshift(...decisions);
       } else refuse(decisions, code);
-      work(context, served);
+      processQueue(context, served);
     },
     settled: (code) => {
       if (code === 0) written();
       else notWritten();
-      work(context, served);
+      processQueue(context, served);
     },
   };
 }

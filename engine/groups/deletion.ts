@@ -7,7 +7,7 @@ import { appendInBatches, batchesOf, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
 
 /** Writes the tombstones of a group, which is forgotten when they are committed. */
-export function writeEnd(context: GroupContext, served: BatchedGroup): void {
+export function writeGroupDeletion(context: GroupContext, served: BatchedGroup): void {
   served.writeDeletion();
   served.ended = () => dropGroup(context, served);
 }
@@ -41,7 +41,7 @@ function deleteEmpty(
         return null;
       }
       for (const tombstone of offsets) served.write(tombstone);
-      writeEnd(context, served);
+      writeGroupDeletion(context, served);
       return () => done(0);
     },
     refuse: done,

@@ -32,7 +32,7 @@ export function expireOffsets(context: GroupContext, groupIds: string[]): void {
       if (code === 0) context.count('expiredOffsets', records.length);
       else logFailure(context, code);
     };
-    if (served?.mayExpire !== false && isLeftOver(group, written.length - records.length)) {
+    if (served?.mayExpire !== false && isDeletable(group, written.length - records.length)) {
       groups += 1;
       if (group instanceof ClassicGroup) deleteGroup(context, group, done);
       else served!.delete(context, done);
@@ -52,7 +52,7 @@ function isExpired(
   partition: number,
   value: RecordedOffset,
 ): boolean {
-  const sinceMs = keptSince(group, value);
+  const sinceMs = retentionStartMs(group, value);
   if (sinceMs === null || group.isSubscribedTo(topic) || context.offsets.isUnstable(group.id, topic, partition)) {
     return false;
   }
@@ -62,7 +62,7 @@ function isExpired(
 }
 
 /** The time from which an offset's retention counts; null: it does not expire now. */
-function keptSince(group: ClassicGroup | RecordedGroup, { commitTimestampMs }: RecordedOffset): number | null {
+function retentionStartMs(group: ClassicGroup | RecordedGroup, { commitTimestampMs }: RecordedOffset): number | null {
   if (!(group instanceof ClassicGroup)) return commitTimestampMs;
   if (group.protocolType === null) return commitTimestampMs;
   if (group.state === 'Empty') return group.stateTimestampMs >= 0 ? group.stateTimestampMs : commitTimestampMs;
@@ -71,7 +71,7 @@ function keptSince(group: ClassicGroup | RecordedGroup, { commitTimestampMs }: R
 }
 
 /** Whether a group can be deleted. A pending member prevents that, because it is about to join. */
-function isLeftOver(group: ClassicGroup | RecordedGroup, offsetsLeft: number): boolean {
+function isDeletable(group: ClassicGroup | RecordedGroup, offsetsLeft: number): boolean {
   const isAwaited = group instanceof ClassicGroup && group.pendingJoins.size > 0;
   return group.state === 'Empty' && !isAwaited && offsetsLeft === 0;
 }

@@ -8,19 +8,19 @@ import { isWritable } from '../protocol/utf8.ts';
 import { bytesOf, ClassicGroup } from './classic-group.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';
 import type { GroupMetadataRecord } from './group-records.ts';
-import { type Joining, updateMember } from './joining.ts';
+import { type JoinAttempt, updateMember } from './join-attempt.ts';
 import {
   addPendingJoin,
   completeJoinWhenAllJoined,
-  generationOf,
-  keepSession,
+  joinResponseOf,
   makeMember,
   newMemberTimeoutMs,
   onJoinTimeout,
   onSyncTimeout,
   rebalanceOrCompleteJoin,
-  refuseJoin,
+  rejectJoin,
   removePendingJoin,
+  renewSession,
   respondToJoin,
 } from './rebalance.ts';
 import { replaceStaticMember } from './static-members.ts';
@@ -35,10 +35,10 @@ const rebalanceTimeoutSince = 1;
 
 export function joinGroup(context: GroupContext, request: JoinGroupRequest, caller: GroupCaller, waiter: Waiter) {
   const { groupId, memberId, sessionTimeoutMs } = request;
-  const refuse = (code: number): void => refuseJoin(context, waiter, code, memberId);
+  const refuse = (code: number): void => rejectJoin(context, waiter, code, memberId);
   const fault = joinFault(context, request, caller);
   if (fault !== 0) return refuse(fault);
-  const protocols = withoutRepetition(request);
+  const protocols = distinctProtocols(request);
   const bytes = bytesOf(protocols);
   if (bytes > groupLimits.memberBytes) return refuse(errorCode.INVALID_REQUEST);
   const known = context.groups.get(groupId);
@@ -46,7 +46,7 @@ export function joinGroup(context: GroupContext, request: JoinGroupRequest, call
   if (moreBytes > 0 && context.usage.bytes + moreBytes > groupLimits.memberBytesPerPartition) {
     return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   }
-  const joining: Joining = {
+  const joining: JoinAttempt = {
     memberId,
     instanceId: request.groupInstanceId,
     protocolType: request.protocolType,
@@ -61,7 +61,7 @@ export function joinGroup(context: GroupContext, request: JoinGroupRequest, call
   if (!hasRoomForGroup(context)) return refuse(errorCode.COORDINATOR_NOT_AVAILABLE);
   const group = makeGroup(context, groupId);
   joinKnown(context, group, joining);
-  recordNew(context, group);
+  appendNewGroup(context, group);
 }
 
 /** Validates a request independently of the group's state, and returns 0 or an error code. */
@@ -97,7 +97,7 @@ function knownProtocols(
 }
 
 /** Deduplicates the protocols by name, as Kafka does. */
-export function withoutRepetition({ protocols }: JoinGroupRequest): MemberProtocol[] {
+export function distinctProtocols({ protocols }: JoinGroupRequest): MemberProtocol[] {
   const byName = new Map<string, MemberProtocol>();
   for (const { name, metadata } of protocols) {
     // The request's bytes are in memory that will be reused.
@@ -125,56 +125,56 @@ export function makeGroup(context: GroupContext, groupId: string): ClassicGroup 
 }
 
 /** Records a new group. If that fails, the group does not exist, and its members are removed. */
-function recordNew(context: GroupContext, group: ClassicGroup): void {
-  context.append([recordOfNew(context, group.id)], {
+function appendNewGroup(context: GroupContext, group: ClassicGroup): void {
+  context.append([newGroupRecord(context, group.id)], {
     committed: () => {},
     failed: (code) => {
       if (context.groups.get(group.id) !== group || group.generationId > 0) return;
-      refuseAll(context, group, appendErrorOf(code));
+      rejectAll(context, group, appendErrorOf(code));
       group.clear();
       context.groups.delete(group.id);
     },
   });
 }
 
-export function recordOfNew({ now }: GroupContext, groupId: string): GroupMetadataRecord {
+export function newGroupRecord({ now }: GroupContext, groupId: string): GroupMetadataRecord {
   const currentStateTimestamp = BigInt(now.wallMs);
   const value = { protocolType: '', generation: 0, protocol: null, leader: null, currentStateTimestamp, members: [] };
   return { kind: 'group', groupId, value };
 }
 
 /** Refuses all waiting joins and cancels the group's timers. */
-export function refuseAll(context: GroupContext, group: ClassicGroup, code: number): void {
+export function rejectAll(context: GroupContext, group: ClassicGroup, code: number): void {
   for (const member of group.members.values()) {
     respondToJoin(context, group, member, { memberId: member.id, errorCode: code, protocolName: null });
     context.deadlines.cancel(member.session);
   }
   for (const deadline of group.pendingJoins.values()) context.deadlines.cancel(deadline);
-  context.deadlines.cancel(group.joinEnd);
-  context.deadlines.cancel(group.syncEnd);
+  context.deadlines.cancel(group.joinDeadline);
+  context.deadlines.cancel(group.syncDeadline);
 }
 
-function joinKnown(context: GroupContext, group: ClassicGroup, joining: Joining): void {
+function joinKnown(context: GroupContext, group: ClassicGroup, joining: JoinAttempt): void {
   const { memberId, waiter, protocolType, protocols } = joining;
   if (group.state === 'Dead') {
-    refuseJoin(context, waiter, errorCode.COORDINATOR_NOT_AVAILABLE, memberId);
-  } else if (!hasRoom(context, group, memberId)) {
+    rejectJoin(context, waiter, errorCode.COORDINATOR_NOT_AVAILABLE, memberId);
+  } else if (!acceptsMember(context, group, memberId)) {
     const member = group.members.get(memberId);
     if (member !== undefined) {
       context.deadlines.cancel(member.session);
       group.remove(memberId);
     }
     removePendingJoin(context, group, memberId);
-    refuseJoin(context, waiter, errorCode.GROUP_MAX_SIZE_REACHED, '');
+    rejectJoin(context, waiter, errorCode.GROUP_MAX_SIZE_REACHED, '');
     completeJoinWhenAllJoined(context, group);
   } else if (!group.supports(protocolType, protocols)) {
-    refuseJoin(context, waiter, errorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
+    rejectJoin(context, waiter, errorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
   } else if (memberId === '') joinNew(context, group, joining);
   else rejoin(context, group, joining);
 }
 
 /** `group.max.size` limits the waiting joins while a rebalance is being prepared, and the members at other times. */
-function hasRoom(context: GroupContext, group: ClassicGroup, memberId: string): boolean {
+function acceptsMember(context: GroupContext, group: ClassicGroup, memberId: string): boolean {
   const { maxSize } = context.config();
   const member = group.members.get(memberId);
   if (group.state === 'Empty') return true;
@@ -182,7 +182,7 @@ function hasRoom(context: GroupContext, group: ClassicGroup, memberId: string): 
   return (member !== undefined && member.joining !== null) || group.joiningCount < maxSize;
 }
 
-function joinNew(context: GroupContext, group: ClassicGroup, joining: Joining): void {
+function joinNew(context: GroupContext, group: ClassicGroup, joining: JoinAttempt): void {
   const { instanceId, caller, waiter } = joining;
   const timeMs = instanceId === null ? undefined : Math.max(context.now.wallMs, group.lastIssuedMs + 1);
   const id = `${instanceId ?? caller.clientId}-${context.newUuid(timeMs)}`;
@@ -192,14 +192,14 @@ function joinNew(context: GroupContext, group: ClassicGroup, joining: Joining): 
     else replaceStaticMember(context, group, group.member(replaced), id, joining);
   } else if (caller.version < knownIdSince) addMember(context, group, id, joining);
   else if (group.pendingJoins.size >= groupLimits.pendingJoins) {
-    refuseJoin(context, waiter, errorCode.GROUP_MAX_SIZE_REACHED, '');
+    rejectJoin(context, waiter, errorCode.GROUP_MAX_SIZE_REACHED, '');
   } else {
     addPendingJoin(context, group, id, joining.sessionTimeoutMs);
-    refuseJoin(context, waiter, errorCode.MEMBER_ID_REQUIRED, id);
+    rejectJoin(context, waiter, errorCode.MEMBER_ID_REQUIRED, id);
   }
 }
 
-function rejoin(context: GroupContext, group: ClassicGroup, joining: Joining): void {
+function rejoin(context: GroupContext, group: ClassicGroup, joining: JoinAttempt): void {
   const { memberId, instanceId, waiter, protocols } = joining;
   if (instanceId === null && group.pendingJoins.has(memberId)) {
     removePendingJoin(context, group, memberId);
@@ -208,21 +208,21 @@ function rejoin(context: GroupContext, group: ClassicGroup, joining: Joining): v
   }
   const refused = group.errorOf(memberId, instanceId);
   if (refused !== 0) {
-    refuseJoin(context, waiter, refused, memberId);
+    rejectJoin(context, waiter, refused, memberId);
     return;
   }
   const member = group.member(memberId);
   const isUnchanged = member.hasSameProtocols(protocols);
   // A leader that joins again with the same data wants a rebalance, because topics may have changed.
   const isSettled = group.state === 'CompletingRebalance' || (group.state === 'Stable' && group.leaderId !== memberId);
-  if (isUnchanged && isSettled) context.respond(waiter, 'joinGroup', generationOf(group, memberId));
+  if (isUnchanged && isSettled) context.respond(waiter, 'joinGroup', joinResponseOf(group, memberId));
   else {
     updateMember(context, group, member, joining);
     rebalanceOrCompleteJoin(context, group, { reason: rejoinReason(group, member, isUnchanged) });
   }
 }
 
-function addMember(context: GroupContext, group: ClassicGroup, id: string, joining: Joining): void {
+function addMember(context: GroupContext, group: ClassicGroup, id: string, joining: JoinAttempt): void {
   const { instanceId, protocolType, protocols, waiter } = joining;
   const { clientId, clientHost } = joining.caller;
   const member = makeMember(context, group, id, { instanceId, clientId, clientHost, protocolType });
@@ -233,7 +233,7 @@ function addMember(context: GroupContext, group: ClassicGroup, id: string, joini
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.newMemberAdded = true;
   group.add(member);
   group.setJoining(member, waiter);
-  keepSession(context, member, newMemberTimeoutMs);
+  renewSession(context, member, newMemberTimeoutMs);
   rebalanceOrCompleteJoin(context, group, { reason: `${id} joins`, joined: [id] });
 }
 

@@ -15,10 +15,10 @@ export function groupOfType<G extends BatchedGroup>(context: GroupContext, type:
 export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Rejection {
   const served = batched.get(id);
   const isOther = groups.has(id) || (served?.isRecorded === true && served.type !== type);
-  return isOther ? ofOtherType(type, id) : errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
+  return isOther ? wrongTypeError(type, id) : errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
 }
 
-export function ofOtherType(type: BatchedType | 'classic', id: string): Rejection {
+export function wrongTypeError(type: BatchedType | 'classic', id: string): Rejection {
   return errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
 }
 
@@ -33,10 +33,10 @@ export function serveGroup<G extends BatchedGroup>(
   mayCreate: boolean,
   create: () => G,
 ): G | Rejection {
-  if (context.batched.has(id)) return groupOfType<G>(context, type, id) ?? ofOtherType(type, id);
+  if (context.batched.has(id)) return groupOfType<G>(context, type, id) ?? wrongTypeError(type, id);
   const classic = context.groups.get(id);
   if (!mayCreate) {
-    if (classic !== undefined) return ofOtherType(type, id);
+    if (classic !== undefined) return wrongTypeError(type, id);
     return errorOf(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
   }
   if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {

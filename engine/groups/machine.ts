@@ -8,7 +8,7 @@ import { errorCode } from '../protocol/errors.ts';
 import type { GroupApi, GroupCall, GroupReplies } from '../protocol/group-calls.ts';
 import { deleteGroups, describeGroups, listGroups } from './administration.ts';
 import type { BatchedGroup } from './batched-group.ts';
-import { type ClassicGroup, noGroups } from './classic-group.ts';
+import { type ClassicGroup, emptyUsage } from './classic-group.ts';
 import { callAsClassic, isClassicCall } from './consumer/classic-calls.ts';
 import { classicJoin } from './consumer/classic-join.ts';
 import { describeConsumerGroups } from './consumer/describe.ts';
@@ -20,14 +20,14 @@ import { targetsFound } from './consumer/targets-found.ts';
 import { holdDecisions } from './decisions.ts';
 import { expireOffsets, forgetTopics } from './expiry.ts';
 import type { GroupRecord } from './group-records.ts';
-import { joinGroup, refuseAll } from './join.ts';
+import { joinGroup, rejectAll } from './join.ts';
 import { groupKinds } from './kinds.ts';
 import { forgetBatched, replayBatched } from './loading.ts';
 import { groupOfType } from './lookup.ts';
 import { heartbeat, leaveGroup, syncGroup } from './membership.ts';
 import { offsetCommit, offsetDelete, offsetFetch } from './offset-calls.ts';
 import { OffsetStore } from './offset-store.ts';
-import { keepSession, prepareRebalance, respondToSyncs } from './rebalance.ts';
+import { prepareRebalance, renewSession, respondToSyncs } from './rebalance.ts';
 import { Rebalances } from './rebalances.ts';
 import { replay, restoreGroup, revertFailedWrite } from './replay.ts';
 import type {
@@ -71,7 +71,7 @@ export class GroupMachine
   readonly groups = new Map<string, ClassicGroup>();
   readonly batched = new Map<string, BatchedGroup>();
   readonly offsets = new OffsetStore();
-  readonly usage = noGroups();
+  readonly usage = emptyUsage();
   readonly deadlines = new Deadlines();
   readonly rebalances = new Rebalances();
   readonly logger: Logger;
@@ -88,13 +88,13 @@ export class GroupMachine
   /** Appends that callers wait for, oldest first. */
   readonly #pending = new Map<number, Pending>();
   /** The records of appends that callers no longer wait for. */
-  readonly #late = new Map<number, Appended>();
+  readonly #timedOut = new Map<number, Appended>();
   #nextAppend = tailId + 1;
   /** Replays deferred until the records beyond the high watermark commit, in order; null if there were none. */
   #tail: (() => void)[] | null = null;
   readonly groupsInTail = new Set<string>();
   #commitTimeoutMs = 0;
-  readonly #lateness = new Deadline(() => this.#failTimedOutAppends());
+  readonly #appendDeadline = new Deadline(() => this.#failTimedOutAppends());
   /** Groups that the current search for expired offsets has not reached yet. */
   #toExpire: string[] = [];
   readonly #expiry = new Deadline(() => this.#expire());
@@ -141,7 +141,7 @@ export class GroupMachine
     }
     const count = (): void => replay(this, record, recordOffset, producerId);
     if (record.kind === 'offset') {
-      this.offsets.handedOver([record]);
+      this.offsets.appendStarted([record]);
       this.#tail.push(() => {
         this.offsets.decided([record]);
         count();
@@ -194,14 +194,14 @@ export class GroupMachine
     const { maxSize, retentionCheckIntervalMs, commitTimeoutMs } = this.config();
     this.#commitTimeoutMs = commitTimeoutMs;
     for (const group of this.groups.values()) {
-      for (const member of group.members.values()) keepSession(this, member);
+      for (const member of group.members.values()) renewSession(this, member);
       if (group.members.size > maxSize) prepareRebalance(this, group, { reason: 'it exceeds the maximum group size' });
     }
     for (const served of this.batched.values()) served.beginSessions(this);
     this.deadlines.set(this.#expiry, now.monotonicMs + retentionCheckIntervalMs);
     const held = [...this.groupsInTail].flatMap((id) => this.batched.get(id) ?? []);
     if (this.tailLength > 0 || held.length > 0)
-      this.#await(tailId, { records: [], producerId: null, outcome: holdDecisions(this, held) });
+      this.#trackAppend(tailId, { records: [], producerId: null, outcome: holdDecisions(this, held) });
   }
 
   /** The response comes as an effect, now or later. */
@@ -274,19 +274,19 @@ export class GroupMachine
   /** The result of an append: 0 and the offset of its first record, or why it failed. */
   appended(id: number, code: number, baseOffset: number, now: Moment): void {
     const pending = this.#pending.get(id);
-    const appended = pending ?? this.#late.get(id);
+    const appended = pending ?? this.#timedOut.get(id);
     if (appended === undefined) return;
     const { records, producerId } = appended;
     this.now = now;
     // The loaded records precede this append, so they are committed too.
     if (code === 0) this.tailCommitted(now);
     this.#pending.delete(id);
-    this.#late.delete(id);
+    this.#timedOut.delete(id);
     this.offsets.decided(records);
     if (code === 0)
       for (const [index, record] of records.entries()) replay(this, record, baseOffset + index, producerId);
     else for (const record of records) revertFailedWrite(this, record);
-    if (pending !== undefined) conclude(pending, code);
+    if (pending !== undefined) completeAppend(pending, code);
     else appended.outcome.settled?.(code);
   }
 
@@ -294,12 +294,12 @@ export class GroupMachine
   #failTimedOutAppends(): void {
     for (const [id, pending] of this.#pending) {
       if (pending.lateAtMs > this.now.monotonicMs) {
-        this.deadlines.set(this.#lateness, pending.lateAtMs);
+        this.deadlines.set(this.#appendDeadline, pending.lateAtMs);
         return;
       }
       this.#pending.delete(id);
-      this.#late.set(id, pending);
-      conclude(pending, errorCode.REQUEST_TIMED_OUT);
+      this.#timedOut.set(id, pending);
+      completeAppend(pending, errorCode.REQUEST_TIMED_OUT);
     }
   }
 
@@ -308,13 +308,13 @@ export class GroupMachine
     this.now = now;
     this.isServing = false;
     for (const group of this.groups.values()) {
-      refuseAll(this, group, errorCode.NOT_COORDINATOR);
+      rejectAll(this, group, errorCode.NOT_COORDINATOR);
       respondToSyncs(this, group, errorCode.NOT_COORDINATOR);
     }
     const pending = [...this.#pending.values()];
     this.#pending.clear();
-    this.#late.clear();
-    for (const each of pending) conclude(each, errorCode.NOT_LEADER_OR_FOLLOWER);
+    this.#timedOut.clear();
+    for (const each of pending) completeAppend(each, errorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   respond<A extends GroupApi>(waiter: Waiter, _api: A, reply: GroupReplies[A]): void {
@@ -328,8 +328,8 @@ export class GroupMachine
     }
     const id = this.#nextAppend;
     this.#nextAppend += 1;
-    this.#await(id, { records, producerId: producer?.producerId ?? null, outcome });
-    this.offsets.handedOver(records);
+    this.#trackAppend(id, { records, producerId: producer?.producerId ?? null, outcome });
+    this.offsets.appendStarted(records);
     this.#effects.push({ kind: 'append', id, records, ...(producer === undefined ? {} : { producer }) });
   }
 
@@ -337,16 +337,16 @@ export class GroupMachine
     this.#effects.push({ kind: 'send', message });
   }
 
-  #await(id: number, appended: Appended): void {
+  #trackAppend(id: number, appended: Appended): void {
     const lateAtMs = this.now.monotonicMs + this.#commitTimeoutMs;
     this.#pending.set(id, { ...appended, lateAtMs, after: [] });
-    if (this.#lateness.atMs === Number.POSITIVE_INFINITY) this.deadlines.set(this.#lateness, lateAtMs);
+    if (this.#appendDeadline.atMs === Number.POSITIVE_INFINITY) this.deadlines.set(this.#appendDeadline, lateAtMs);
   }
 
   whenDecided(run: (errorCode: number) => void): void {
     // The newest append may have failed immediately while earlier ones are still in flight.
     const last = this.#pending.get(this.#nextAppend - 1) ?? [...this.#pending.values()].at(-1);
-    if (last === undefined) run(this.#late.size === 0 ? 0 : errorCode.REQUEST_TIMED_OUT);
+    if (last === undefined) run(this.#timedOut.size === 0 ? 0 : errorCode.REQUEST_TIMED_OUT);
     else last.after.push(run);
   }
 
@@ -360,7 +360,7 @@ export class GroupMachine
   }
 }
 
-function conclude({ outcome, after }: Pending, code: number): void {
+function completeAppend({ outcome, after }: Pending, code: number): void {
   if (code === 0) outcome.committed();
   else outcome.failed(code);
   for (const run of after) run(code);

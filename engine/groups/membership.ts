@@ -10,9 +10,9 @@ import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import {
   evictMember,
-  keepSession,
   rebalanceOrCompleteJoin,
   removePendingJoin,
+  renewSession,
   respondToSync,
   respondToSyncs,
 } from './rebalance.ts';
@@ -20,10 +20,10 @@ import { type Cause, secondsText } from './rebalances.ts';
 import type { AppendOutcome, GroupContext } from './types.ts';
 
 export function heartbeat(context: GroupContext, request: HeartbeatRequest, waiter: Waiter): void {
-  context.respond(waiter, 'heartbeat', { errorCode: heartbeatCode(context, request) });
+  context.respond(waiter, 'heartbeat', { errorCode: heartbeatError(context, request) });
 }
 
-function heartbeatCode(context: GroupContext, request: HeartbeatRequest): number {
+function heartbeatError(context: GroupContext, request: HeartbeatRequest): number {
   const { groupId, memberId, groupInstanceId, generationId } = request;
   if (groupId === '') return errorCode.INVALID_GROUP_ID;
   const group = context.groups.get(groupId);
@@ -32,7 +32,7 @@ function heartbeatCode(context: GroupContext, request: HeartbeatRequest): number
   const refused = group.errorOf(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   if (generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
-  keepSession(context, group.member(memberId));
+  renewSession(context, group.member(memberId));
   return group.state === 'PreparingRebalance' ? errorCode.REBALANCE_IN_PROGRESS : 0;
 }
 
@@ -50,9 +50,9 @@ export function syncGroup(context: GroupContext, request: SyncGroupRequest, wait
   if (member.syncing !== null) respondToSync(context, group, member, errorCode.REBALANCE_IN_PROGRESS);
   member.syncing = waiter;
   group.pendingSyncs.delete(memberId);
-  if (group.pendingSyncs.size === 0) context.deadlines.cancel(group.syncEnd);
+  if (group.pendingSyncs.size === 0) context.deadlines.cancel(group.syncDeadline);
   if (group.state === 'Stable') {
-    keepSession(context, member);
+    renewSession(context, member);
     respondToSync(context, group, member, 0);
   } else if (group.leaderId === memberId) recordAssignments(context, group, request);
 }

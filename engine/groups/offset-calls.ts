@@ -19,7 +19,7 @@ import type { ClassicGroup } from './classic-group.ts';
 import type { GroupRecord, RecordedOffset } from './group-records.ts';
 import { hasRoomForGroup } from './join.ts';
 import { PartitionMap, type StoredOffset } from './offset-store.ts';
-import { keepSession } from './rebalance.ts';
+import { renewSession } from './rebalance.ts';
 import { appendInBatches } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
 
@@ -38,7 +38,7 @@ export function offsetCommit(context: GroupContext, call: OffsetCommitCall, wait
     return;
   }
   const member = memberId === '' ? undefined : group?.members.get(memberId);
-  if (member !== undefined && group?.state !== 'CompletingRebalance') keepSession(context, member);
+  if (member !== undefined && group?.state !== 'CompletingRebalance') renewSession(context, member);
   const records: GroupRecord[] = [];
   const { offsetMetadataMaxLength } = context.config();
   const topics = request.topics.map((topic): Init<OffsetCommitResponseTopic> => {
@@ -166,7 +166,7 @@ function respondWithOffsets(
 
 /** Collects the offsets of a response. */
 class FetchedOffsets {
-  readonly #told = new Set<StoredOffset>();
+  readonly #returned = new Set<StoredOffset>();
   #bytesLeft: number;
 
   constructor(repeatedBytes: number) {
@@ -178,8 +178,8 @@ class FetchedOffsets {
   }
 
   add(topic: string, offset: StoredOffset): void {
-    if (this.#told.has(offset)) this.#bytesLeft -= topic.length + offset.metadata.length;
-    else this.#told.add(offset);
+    if (this.#returned.has(offset)) this.#bytesLeft -= topic.length + offset.metadata.length;
+    else this.#returned.add(offset);
   }
 }
 

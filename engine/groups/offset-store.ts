@@ -152,7 +152,7 @@ export class OffsetStore {
   }
 
   /** Tracks records whose append has started. */
-  handedOver(records: readonly GroupRecord[]): void {
+  appendStarted(records: readonly GroupRecord[]): void {
     for (const record of records) {
       if (record.kind !== 'offset') continue;
       const { groupId, topic, partition, value } = record;

@@ -7,7 +7,7 @@ import type { JoinGroupResponse } from '../protocol/generated/join-group-respons
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import { ClassicMember, type Membership } from './classic-member.ts';
-import { type Cause, listed, secondsText } from './rebalances.ts';
+import { type Cause, formatMembers, secondsText } from './rebalances.ts';
 import type { GroupContext } from './types.ts';
 
 /** Starts a rebalance, or completes the join phase of the current one if all members have rejoined. */
@@ -35,7 +35,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup, cau
     for (const member of group.members.values()) group.setAssignment(member, emptyBytes);
     respondToSyncs(context, group, errorCode.REBALANCE_IN_PROGRESS);
   }
-  deadlines.cancel(group.syncEnd);
+  deadlines.cancel(group.syncDeadline);
   const isInitial = group.state === 'Empty';
   group.moveTo('PreparingRebalance', now.wallMs);
   logger.info({ group: group.id, generation: group.generationId, reason }, 'rebalancing a group');
@@ -43,7 +43,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup, cau
   context.rebalances.begin({ ...cause, atMs: now.wallMs, groupId: group.id, protocol: 'classic', epochOrGeneration });
   if (isInitial) beginInitialDelay(context, group);
   else if (group.hasAllJoined) completeJoin(context, group);
-  else deadlines.set(group.joinEnd, now.monotonicMs + group.rebalanceTimeoutMs);
+  else deadlines.set(group.joinDeadline, now.monotonicMs + group.rebalanceTimeoutMs);
 }
 
 /** The initial rebalance delay is extended while new members keep joining, up to the rebalance timeout. */
@@ -51,7 +51,7 @@ function beginInitialDelay(context: GroupContext, group: ClassicGroup): void {
   const delayMs = Math.max(context.config().initialRebalanceDelayMs, 0);
   group.initialDelayMs = delayMs;
   group.initialDelayLeftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0);
-  context.deadlines.set(group.joinEnd, context.now.monotonicMs + delayMs);
+  context.deadlines.set(group.joinDeadline, context.now.monotonicMs + delayMs);
 }
 
 /** Called when the join phase times out. */
@@ -66,7 +66,7 @@ export function onJoinTimeout(context: GroupContext, group: ClassicGroup): void 
   const delayMs = Math.min(Math.max(context.config().initialRebalanceDelayMs, 0), group.initialDelayLeftMs);
   group.initialDelayLeftMs = Math.max(group.initialDelayLeftMs - group.initialDelayMs, 0);
   group.initialDelayMs = delayMs;
-  context.deadlines.set(group.joinEnd, context.now.monotonicMs + delayMs);
+  context.deadlines.set(group.joinDeadline, context.now.monotonicMs + delayMs);
 }
 
 /**
@@ -76,7 +76,7 @@ export function onJoinTimeout(context: GroupContext, group: ClassicGroup): void 
 function awaitPending(context: GroupContext, group: ClassicGroup): boolean {
   if (group.isAwaitingPending || group.pendingJoins.size === 0) return false;
   group.isAwaitingPending = true;
-  context.deadlines.set(group.joinEnd, context.now.monotonicMs + groupLimits.awaitPendingMs);
+  context.deadlines.set(group.joinDeadline, context.now.monotonicMs + groupLimits.awaitPendingMs);
   return true;
 }
 
@@ -87,17 +87,17 @@ function awaitPending(context: GroupContext, group: ClassicGroup): boolean {
 function completeJoin(context: GroupContext, group: ClassicGroup): void {
   const { deadlines, now, logger } = context;
   group.isAwaitingPending = false;
-  deadlines.cancel(group.joinEnd);
+  deadlines.cancel(group.joinDeadline);
   const late = [...group.members.values()].filter(({ joining, isStatic }) => joining === null && !isStatic);
   if (late.length > 0) {
     const timedOut = late.map(({ id }) => id);
-    const reason = `no JoinGroup was received from ${listed(timedOut)} within ${secondsText(group.rebalanceTimeoutMs)}`;
+    const reason = `no JoinGroup was received from ${formatMembers(timedOut)} within ${secondsText(group.rebalanceTimeoutMs)}`;
     context.rebalances.add(group.id, { timedOut }, reason);
   }
   for (const member of late) forget(context, group, member);
   if (group.members.size > 0 && !group.electJoinedLeader()) {
     const delayMs = Math.max(group.rebalanceTimeoutMs, groupLimits.minRebalanceMs);
-    deadlines.set(group.joinEnd, now.monotonicMs + delayMs);
+    deadlines.set(group.joinDeadline, now.monotonicMs + delayMs);
     return;
   }
   group.beginGeneration(now.wallMs);
@@ -112,12 +112,12 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
     'a group started a new generation',
   );
   for (const member of group.members.values()) {
-    respondToJoin(context, group, member, generationOf(group, member.id));
-    keepSession(context, member);
+    respondToJoin(context, group, member, joinResponseOf(group, member.id));
+    renewSession(context, member);
     member.isNew = false;
     group.pendingSyncs.add(member.id);
   }
-  deadlines.set(group.syncEnd, now.monotonicMs + group.rebalanceTimeoutMs);
+  deadlines.set(group.syncDeadline, now.monotonicMs + group.rebalanceTimeoutMs);
 }
 
 /** Records that a group has no members, because the retention of its offsets counts from now on. */
@@ -142,13 +142,13 @@ export function onSyncTimeout(context: GroupContext, group: ClassicGroup): void 
     group.pendingSyncs.delete(id);
   }
   prepareRebalance(context, group, {
-    reason: `no SyncGroup was received from ${listed(late)} within ${secondsText(timeoutMs)}`,
+    reason: `no SyncGroup was received from ${formatMembers(late)} within ${secondsText(timeoutMs)}`,
     timedOut: late,
   });
 }
 
 /** The response that tells a member about its generation; the leader's response lists all members. */
-export function generationOf(group: ClassicGroup, memberId: string): Init<JoinGroupResponse> {
+export function joinResponseOf(group: ClassicGroup, memberId: string): Init<JoinGroupResponse> {
   const isLeader = group.leaderId === memberId;
   return {
     memberId,
@@ -160,7 +160,7 @@ export function generationOf(group: ClassicGroup, memberId: string): Init<JoinGr
   };
 }
 
-export function refuseJoin(context: GroupContext, waiter: Waiter, code: number, memberId: string): void {
+export function rejectJoin(context: GroupContext, waiter: Waiter, code: number, memberId: string): void {
   context.respond(waiter, 'joinGroup', { memberId, errorCode: code, protocolName: null });
 }
 
@@ -181,7 +181,7 @@ export function respondToJoin(
  */
 export function respondToSyncs(context: GroupContext, group: ClassicGroup, code: number): void {
   for (const member of group.members.values()) {
-    if (respondToSync(context, group, member, code)) keepSession(context, member);
+    if (respondToSync(context, group, member, code)) renewSession(context, member);
   }
 }
 
@@ -200,7 +200,7 @@ export function respondToSync(
   return true;
 }
 
-export function keepSession(context: GroupContext, member: ClassicMember, timeoutMs = member.sessionTimeoutMs): void {
+export function renewSession(context: GroupContext, member: ClassicMember, timeoutMs = member.sessionTimeoutMs): void {
   context.deadlines.set(member.session, context.now.monotonicMs + timeoutMs);
 }
 
@@ -211,7 +211,7 @@ export function makeMember(
   id: string,
   membership: Membership,
 ): ClassicMember {
-  return new ClassicMember(id, membership, (member) => sessionEnded(context, group, member));
+  return new ClassicMember(id, membership, (member) => onSessionExpired(context, group, member));
 }
 
 /** Adds a pending member, which is dropped if it does not join within the timeout. */
@@ -233,7 +233,7 @@ function dropPendingJoin(context: GroupContext, group: ClassicGroup, id: string)
   completeJoinWhenAllJoined(context, group);
 }
 
-function sessionEnded(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
+function onSessionExpired(context: GroupContext, group: ClassicGroup, member: ClassicMember): void {
   if (group.members.get(member.id) !== member || member.isHeldByWaiting) return;
   context.logger.info({ group: group.id, member: member.id }, 'member removed: session timeout expired');
   evictMember(context, group, member);

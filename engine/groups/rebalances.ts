@@ -32,7 +32,7 @@ interface Members extends NamedMembers {
   readonly names: string[];
 }
 
-interface Known extends PastRebalance {
+interface HistoryEntry extends PastRebalance {
   reason: string;
   readonly joined: Members;
   readonly left: Members;
@@ -51,7 +51,7 @@ const namedInReason = 3;
  */
 export class Rebalances {
   /** The group with the most recent rebalance comes last. */
-  private readonly groups = new Map<string, Known[]>();
+  private readonly groups = new Map<string, HistoryEntry[]>();
   private bytes = 0;
 
   /** A rebalance begins. */
@@ -65,7 +65,7 @@ export class Rebalances {
     this.bytes += objectBytes;
     this.add(groupId, changes, reason);
     if (past.length > groupLimits.rebalancesPerGroup) this.bytes -= past.shift()!.bytes;
-    this.forgetOldest();
+    this.evictOldest();
   }
 
   /** Adds later membership changes, and their `reason`, to the group's latest rebalance. */
@@ -90,7 +90,7 @@ export class Rebalances {
     });
   }
 
-  private forgetOldest(): void {
+  private evictOldest(): void {
     for (const [groupId, past] of this.groups) {
       if (this.bytes <= groupLimits.rebalanceBytesPerPartition || this.groups.size === 1) return;
       this.bytes -= past.reduce((bytes, each) => bytes + each.bytes, groupId.length);
@@ -120,7 +120,7 @@ function shortened(text: string, length: number): string {
 }
 
 /** Lists the first few members for a rebalance reason. */
-export function listed(members: readonly string[]): string {
+export function formatMembers(members: readonly string[]): string {
   const more = members.length - namedInReason;
   return more > 0 ? `${members.slice(0, namedInReason).join(', ')} and ${more} more` : members.join(', ');
 }

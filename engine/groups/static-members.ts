@@ -4,14 +4,14 @@ import type { JoinGroupResponse } from '../protocol/generated/join-group-respons
 import type { Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './classic-member.ts';
-import { type Joining, updateMember } from './joining.ts';
+import { type JoinAttempt, updateMember } from './join-attempt.ts';
 import {
   completeJoinWhenAllJoined,
-  generationOf,
-  keepSession,
+  joinResponseOf,
   makeMember,
   prepareRebalance,
   rebalanceOrCompleteJoin,
+  renewSession,
   respondToJoin,
   respondToSync,
 } from './rebalance.ts';
@@ -27,13 +27,13 @@ export function replaceStaticMember(
   group: ClassicGroup,
   replaced: ClassicMember,
   newId: string,
-  joining: Joining,
+  joining: JoinAttempt,
 ): void {
   const leaderBefore = group.leaderId;
   fence(context, group, replaced);
   const member = makeMember(context, group, newId, replaced.membership);
   replaceMember(group, replaced, member);
-  keepSession(context, member);
+  renewSession(context, member);
   updateMember(context, group, member, joining);
   if (group.state === 'Stable') {
     // No rebalance is needed unless the selected protocol changes.
@@ -70,7 +70,7 @@ function recordReplacement(
   group: ClassicGroup,
   replaced: ClassicMember,
   member: ClassicMember,
-  joining: Joining,
+  joining: JoinAttempt,
   leaderBefore: string | null,
 ): void {
   const { generationId } = group;
@@ -97,7 +97,7 @@ function recordReplacement(
       if (code === errorCode.REQUEST_TIMED_OUT) return;
       context.deadlines.cancel(member.session);
       group.replace(member, replaced);
-      keepSession(context, replaced);
+      renewSession(context, replaced);
     },
   });
 }
@@ -109,7 +109,7 @@ function replacementReply(
   version: number,
   leaderBefore: string | null,
 ): Init<JoinGroupResponse> {
-  const reply = generationOf(group, member.id);
+  const reply = joinResponseOf(group, member.id);
   if (version >= skipAssignmentSince) return { ...reply, skipAssignment: group.leaderId === member.id };
   return { ...reply, leader: leaderBefore ?? '', members: [] };
 }

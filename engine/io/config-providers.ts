@@ -69,7 +69,7 @@ function fromEnvironment(path: string, parameter: Parameters): Source {
 }
 
 function fromFile(path: string, parameter: Parameters, read: Reader): Source {
-  const values = parseProperties(decodeProperties(read(allowed(path, parameter))));
+  const values = parseProperties(decodeProperties(read(requireAllowedPath(path, parameter))));
   return (key) => {
     const value = values.get(key);
     if (value === undefined) throw new Error(`${path} has no key ${key}`);
@@ -78,7 +78,7 @@ function fromFile(path: string, parameter: Parameters, read: Reader): Source {
 }
 
 function fromDirectory(path: string, parameter: Parameters, read: Reader): Source {
-  const directory = allowed(path, parameter);
+  const directory = requireAllowedPath(path, parameter);
   return (key) => {
     const file = join(directory, key);
     if (key === '' || key !== basename(key) || !existsSync(file)) throw new Error(`${path} has no file ${key}`);
@@ -87,7 +87,7 @@ function fromDirectory(path: string, parameter: Parameters, read: Reader): Sourc
 }
 
 /** Resolves symlinks, and checks the result against `allowed.paths`. */
-function allowed(path: string, parameter: Parameters): string {
+function requireAllowedPath(path: string, parameter: Parameters): string {
   if (path === '') throw new Error('the variable needs a path and a key');
   const real = realpathSync(path);
   const roots = parameter('allowed.paths') ?? '';

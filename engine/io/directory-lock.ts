@@ -10,7 +10,7 @@ import { type FileLock, lockFile, lockHolder } from './file-lock.ts';
 export class DirectoryLockError extends Error {
   override readonly name = 'DirectoryLockError';
   readonly directory: string;
-  /** `held`: another process, or this one, already holds the lock. `unavailable`: locking could not be attempted. */
+  /** `lockHeldError`: another process, or this one, already holds the lock. `unavailable`: locking could not be attempted. */
   readonly reason: 'held' | 'unavailable';
 
   constructor(reason: 'held' | 'unavailable', directory: string, detail: string) {
@@ -79,7 +79,7 @@ async function takeFileLock(directory: string): Promise<FileLock | null> {
     // Unlike the locking error, the error from `stat` names the missing directory.
     await stat(directory);
     const lock = await lockFile(path);
-    if (lock === 'held') throw await held(directory);
+    if (lock === 'held') throw await lockHeldError(directory);
     if (lock !== 'unsupported') return lock;
   } catch (error) {
     if (error instanceof DirectoryLockError) throw error;
@@ -91,7 +91,7 @@ async function takeFileLock(directory: string): Promise<FileLock | null> {
   if (isPortable) {
     throw new DirectoryLockError('unavailable', directory, 'cannot be locked: this Node is built without node:sqlite');
   }
-  if ((await lockHolder(path)) !== null) throw await held(directory);
+  if ((await lockHolder(path)) !== null) throw await lockHeldError(directory);
   return null;
 }
 
@@ -122,14 +122,14 @@ async function lockName(directory: string): Promise<Server> {
       server.listen({ path: name }, resolve);
     });
   } catch (error) {
-    if (errnoOf(error) === 'EADDRINUSE') throw await held(directory);
+    if (errnoOf(error) === 'EADDRINUSE') throw await lockHeldError(directory);
     throw new DirectoryLockError('unavailable', directory, `cannot be locked: ${messageOf(error)}`);
   }
   server.unref();
   return server;
 }
 
-async function held(directory: string): Promise<DirectoryLockError> {
+async function lockHeldError(directory: string): Promise<DirectoryLockError> {
   const pid = await lockHolder(`${directory}/.lock`);
   if (pid === null) return new DirectoryLockError('held', directory, 'is in use by another process');
   if (pid === process.pid) return new DirectoryLockError('held', directory, 'is already in use by this process');

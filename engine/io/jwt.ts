@@ -27,7 +27,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger): TokenChec
           if (error instanceof errors.JWKSMultipleMatchingKeys) return verifyWithAny(token, error, options);
           throw error;
         });
-        return checked(payload, settings.nameClaim);
+        return checkClaims(payload, settings.nameClaim);
       } catch (error) {
         if (error instanceof errors.JOSEError && !isJwksError(error)) return error.message;
         const reason = (error as Error).message;
@@ -59,7 +59,7 @@ function isJwksError({ code }: errors.JOSEError): boolean {
   return code === errors.JOSEError.code || code === errors.JWKSTimeout.code || code === errors.JWKSInvalid.code;
 }
 
-function checked(payload: JWTPayload, nameClaim: string): CheckedToken | string {
+function checkClaims(payload: JWTPayload, nameClaim: string): CheckedToken | string {
   const name = payload[nameClaim];
   if (typeof name !== 'string' || name.trim() === '') return `the claim ${nameClaim} is not a name`;
   return { name: name.trim(), expiresAtMs: payload.exp! * 1000 };

@@ -19,14 +19,14 @@ interface IssuedToken {
   readonly lifeMs: number | undefined;
 }
 
-interface KeptToken {
+interface CachedToken {
   readonly token: string;
   readonly renewAtMs: number;
   readonly endsAtMs: number;
 }
 
 /** Unexpired tokens, by request. Nodes must be able to open connections while the provider is unreachable. */
-const kept = new Map<string, KeptToken>();
+const kept = new Map<string, CachedToken>();
 const maxKept = 100;
 /** The fraction of a token's lifetime after which it is refreshed. */
 const renewalShare = 0.8;

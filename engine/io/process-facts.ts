@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { isPortable } from '../../native-bindings/portable.ts';
-import type { ProcessFacts } from '../base/process-facts.ts';
+import type { ProcessStats } from '../base/process-stats.ts';
 import { openFileLimit } from './open-files.ts';
 
 /** Process-wide statistics, which are the same on every thread. */
-export function processNumbers(startedAtMs: number): ProcessFacts {
+export function processStats(startedAtMs: number): ProcessStats {
   const { user, system } = process.cpuUsage();
   return {
     cpuSeconds: (user + system) / 1e6,

@@ -8,7 +8,7 @@ function escapeControls(text: string): string {
   return text.replace(controls, (found) => `\\x${found.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (typeof value === 'string' && plainWord.test(value)) return value;
   return escapeControls(JSON.stringify(value));
 }
@@ -28,7 +28,7 @@ export function textLine(json: string): string {
   const stacks: string[] = [];
   for (const [name, value] of Object.entries(fields)) {
     const stack = stackOf(value);
-    if (stack === null) words.push(` ${name}=${shown(value)}`);
+    if (stack === null) words.push(` ${name}=${formatValue(value)}`);
     else stacks.push(`  ${stack.replaceAll('\n', '\n  ')}\n`);
   }
   const moment = String(time).replace('T', ' ');

@@ -8,7 +8,7 @@ const context = createContext({ work: undefined });
  * Runs `work` on this thread, and interrupts it after `maxMs`, even inside a regular expression. Returns whether it
  * finished. If not, its changes may be incomplete.
  */
-export function doWithin(maxMs: number, work: () => void): boolean {
+export function runWithTimeout(maxMs: number, work: () => void): boolean {
   context.work = work;
   try {
     script.runInContext(context, { timeout: maxMs });

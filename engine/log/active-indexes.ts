@@ -11,7 +11,7 @@ const maxTailEntries = 16 * pageEntries;
 export function countActiveIndexes({ activeSegment, loadedIndexes, environment }: LogState): boolean {
   const table = activeSegment?.indexes?.offsets.table;
   if (table === undefined || table.count <= pageEntries) return false;
-  loadedIndexes.noteActive(activeSegment!, environment.checksum);
+  loadedIndexes.trackActive(activeSegment!, environment.checksum);
   return table.tailCount > (loadedIndexes.areTailsOverBudget ? pageEntries : maxTailEntries);
 }
 
@@ -24,7 +24,7 @@ export function writeActiveIndexes(state: LogState, done: Finished) {
   if (segment === null || state.isClosed || state.failure !== null || !countActiveIndexes(state)) return done(null);
   segment.hasUnflushedIndexes = true;
   return persistIndexes(state, segment, false, (error) => {
-    if (error === null) state.loadedIndexes.noteActive(segment, state.environment.checksum);
+    if (error === null) state.loadedIndexes.trackActive(segment, state.environment.checksum);
     done(error);
   });
 }

@@ -219,12 +219,12 @@ export class Appender {
     state.positions.remember(state.logEndOffset, segment, segment.sizeBytes);
     this.#run++;
     if (isLast) {
-      this.#noteIndexPage(segment);
+      this.#trackIndexPage(segment);
       this.#commitWritten();
     } else this.#writeRun();
   }
 
-  #noteIndexPage({ indexes }: Segment): void {
+  #trackIndexPage({ indexes }: Segment): void {
     const page = pageOf((indexes?.offsets.table.count ?? 0) - 1);
     if (page === this.#indexPage) return;
     this.#indexPage = page;

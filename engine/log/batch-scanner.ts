@@ -135,13 +135,13 @@ class Scan {
       }
       this.#disk.read(this.#request.file, this.#position, this.#chunk.subarray(0, length), false, (error, read) => {
         if (error !== null) this.#done(error, this.#position, 'torn');
-        else this.#take(read, again);
+        else this.#scanChunk(read, again);
       });
     });
   }
 
   /** Visits the batches in the chunk, then continues or ends. */
-  #take(read: number, again: () => void) {
+  #scanChunk(read: number, again: () => void) {
     const chunk = this.#chunk;
     const header = this.#header;
     let at = 0;

@@ -12,7 +12,7 @@ import { makePartitionDirectory } from './partition-metadata.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { ProducerTable } from './producer-table.ts';
 import { rollSegment, takeSnapshot } from './roll.ts';
-import { syncNames, writeEpochs, writeSnapshots } from './state-files.ts';
+import { syncDirectory, writeEpochs, writeSnapshots } from './state-files.ts';
 import { truncateWholeLog } from './truncation.ts';
 
 export interface LogBeginning {
@@ -63,7 +63,7 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
       removeRecords,
       takeState,
       (next) => writeEpochs(state, next),
-      (next) => syncNames(state, next),
+      (next) => syncDirectory(state, next),
       (next) => state.disk.write(state.segments[0].file, 0, [new Uint8Array(0)], next),
       (next) => state.disk.syncDirectory(state.directory, next),
     ],

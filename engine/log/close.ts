@@ -2,7 +2,7 @@ import { eachInOrder, inOrder } from './continuation.ts';
 import { deletedDirectoryName } from './file-names.ts';
 import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { syncNames, takeTails, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
+import { captureEndState, syncDirectory, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
 
 /**
  * Writes in-memory state (index tails, epochs, producers) unless the last flush did so, and closes the files. Runs with
@@ -13,14 +13,14 @@ export function closeLog(state: LogState, done: Finished) {
   state.isClosed = true;
   const steps: ((next: Finished) => void)[] = [];
   if (state.failure === null && state.isDirectoryMade && state.activeSegment !== null) {
-    takeTails(state);
+    captureEndState(state);
     // If nothing is written here, no sync is needed.
     state.areNamesDirty = false;
     steps.push(
       (next) => writeIndexTails(state, next),
       (next) => writeSnapshots(state, next),
       (next) => writeEpochs(state, next),
-      (next) => syncNames(state, next),
+      (next) => syncDirectory(state, next),
     );
   }
   return inOrder(steps, (error) => closeFiles(state, (closeError) => done(error ?? closeError)));

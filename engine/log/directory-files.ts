@@ -22,7 +22,7 @@ export interface DirectoryFiles {
 const indexSuffixes: readonly string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];
 const segmentSuffixes: readonly string[] = [fileSuffix.log, ...indexSuffixes];
 
-export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
+export function classifyFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
   const names = new Set<string>();
   for (const entry of entries) if (!entry.isDirectory) names.add(entry.name);
   const files: DirectoryFiles = { segments: [], snapshots: [], swaps: [], leftovers: [], lateSwaps: [], names };
@@ -42,7 +42,7 @@ export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
     } else if (parsed.suffix === fileSuffix.log + fileSuffix.swap && parsed.offset < lowestCleaned) {
       // If there are `.cleaned` files at or below its offset, a split was in progress, and the swap is not complete.
       files.swaps.push(parsed.offset);
-    } else if (parsed.suffix.endsWith(fileSuffix.swap)) sortSwappedIndex(files, parsed, name, lowestCleaned);
+    } else if (parsed.suffix.endsWith(fileSuffix.swap)) classifySwappedIndex(files, parsed, name, lowestCleaned);
   }
   files.segments.sort(ascending);
   files.snapshots.sort(ascending);
@@ -54,7 +54,12 @@ export function sortFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
  * A `.swap` index belongs to its `.log.swap`. If that already has its final name, only the transaction index is needed,
  * since the others are rebuilt from the segment.
  */
-function sortSwappedIndex(files: DirectoryFiles, parsed: ParsedFileName, name: string, lowestCleaned: number): void {
+function classifySwappedIndex(
+  files: DirectoryFiles,
+  parsed: ParsedFileName,
+  name: string,
+  lowestCleaned: number,
+): void {
   const { offset, suffix } = parsed;
   const log = offsetFileName(offset, fileSuffix.log);
   const isValid = offset < lowestCleaned && indexSuffixes.some((index) => suffix === index + fileSuffix.swap);

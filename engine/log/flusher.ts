@@ -7,7 +7,7 @@ import { persistIndexes } from './index-files.ts';
 import { closedError, type Finished, type LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import type { Segment } from './segment.ts';
-import { syncNames, takeTails, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
+import { captureEndState, syncDirectory, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
 
 /**
  * Makes the log durable and moves the recovery point. Requests that come while a flush runs share the next one (group
@@ -71,10 +71,10 @@ export class Flusher {
     this.#isQueued = false;
     const { clock, flushed } = this.#state.environment;
     const beganMs = clock.monotonicMs();
-    this.#run(wholeLog, (error, isPart) => {
+    this.#run(wholeLog, (error, isPartial) => {
       flushed?.(clock.monotonicMs() - beganMs);
       if (error !== null) this.#failed(error);
-      if (error === null && isPart) {
+      if (error === null && isPartial) {
         // Retention may run in between: segments that it deletes need no flush.
         this.#waiting = [...waiting, ...this.#waiting];
         this.#wholeLog ||= wholeLog;
@@ -94,8 +94,8 @@ export class Flusher {
     state.disk.fail(`flush of ${state.directory} failed: ${error.message}`);
   }
 
-  /** `isPart` reports that more segments remain than one flush covers. */
-  #run(wholeLog: boolean, done: (error: LogFailure | null, isPart: boolean) => void): void {
+  /** `isPartial` reports that more segments remain than one flush covers. */
+  #run(wholeLog: boolean, done: (error: LogFailure | null, isPartial: boolean) => void): void {
     const state = this.#state;
     // The log was closed, or its topic deleted, before this flush could run.
     if (state.isClosed) {
@@ -127,13 +127,13 @@ export class Flusher {
     const closing = isLast ? ClosingDisk.over(disk, state.directory) : null;
     if (isLast) {
       state.disk = closing ?? disk;
-      takeTails(state);
+      captureEndState(state);
       steps.push((next) => writeIndexTails(state, next));
     }
     steps.push((next) => writeSnapshots(state, next, target));
     steps.push((next) => writeEpochs(state, next));
     // The directory sync comes last, so that it also covers the files created by sealing a segment.
-    steps.push((next) => syncNames(state, next));
+    steps.push((next) => syncDirectory(state, next));
     if (closing !== null) steps.push((next) => closing.finish(next));
     inOrder(steps, (error) => {
       state.disk = disk;

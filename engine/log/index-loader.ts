@@ -91,7 +91,7 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
     },
     (error) => {
       if (error !== null) return done(error);
-      segment.endTimes(fresh);
+      segment.sealTimeIndex(fresh);
       return replaceIndexFiles(state, segment, fresh, (replaceError) =>
         done(replaceError ?? install(state, segment, fresh)),
       );

@@ -32,7 +32,7 @@ export function findEntry(
   const number = pageOf(entry);
   if (!index.table.isEvicted(entry)) {
     const page = pages.cached.get(number);
-    if (page !== undefined) state.loadedIndexes.usedPage(page);
+    if (page !== undefined) state.loadedIndexes.touchPage(page);
     return found(entry);
   }
   const { disk, environment } = state;
@@ -41,7 +41,7 @@ export function findEntry(
   const finish = segment.held((error: Error | null) => {
     if (segment.isGone || number >= pages.count) return found(search());
     if (error === null && pages.matches(number, bytes, environment.checksum)) {
-      state.loadedIndexes.usedPage(pages.cached.get(number) ?? pages.cache(number, bytes));
+      state.loadedIndexes.touchPage(pages.cached.get(number) ?? pages.cache(number, bytes));
     } else if (!pages.hasWarned) {
       pages.hasWarned = true;
       const fields = { index: file.path, page: number, reason: error?.message ?? 'its contents have changed' };

@@ -8,7 +8,7 @@ import type { Segment } from './segment.ts';
 const share = { sealed: 0.6, active: 0.25 } as const;
 
 /** Sizes of items in LRU order: the most recently used one is last. */
-class Sizes<Item> {
+class SizeTracker<Item> {
   readonly items = new Map<Item, number>();
   bytes = 0;
 
@@ -32,10 +32,10 @@ class Sizes<Item> {
 /** The memory budget for the indexes of all logs of a thread (docs/decisions/0059). */
 export class LoadedIndexes {
   private maxBytes: number;
-  private readonly sealed = new Sizes<Segment>();
+  private readonly sealed = new SizeTracker<Segment>();
   /** An active segment is counted once its indexes have more than a page. */
-  private readonly active = new Sizes<Segment>();
-  private readonly pages = new Sizes<CachedPage>();
+  private readonly active = new SizeTracker<Segment>();
+  private readonly pages = new SizeTracker<CachedPage>();
 
   constructor(maxBytes: number = logLimits.loadedIndexBytes) {
     this.maxBytes = maxBytes;
@@ -70,7 +70,7 @@ export class LoadedIndexes {
   }
 
   /** The indexes of an active segment have grown, or were written. */
-  noteActive(segment: Segment, checksum: Checksum): void {
+  trackActive(segment: Segment, checksum: Checksum): void {
     this.splitOffPages(segment, checksum);
     this.active.set(segment, indexBytes(segment));
     this.evictPages();
@@ -81,7 +81,7 @@ export class LoadedIndexes {
   }
 
   /** Marks a page as used. It stays in memory at least until the next call to this object. */
-  usedPage(page: CachedPage): void {
+  touchPage(page: CachedPage): void {
     this.pages.set(page, page.view.byteLength);
     this.evictPages(page);
   }

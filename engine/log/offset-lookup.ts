@@ -9,9 +9,9 @@ import {
   batchMaxTimestamp,
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
-import { isOldBatch, StoredHeader } from '../protocol/records/old-batches.ts';
+import { isLegacyBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
-import { upgradeOldBatch } from '../protocol/records/upgrade-old-batch.ts';
+import { upgradeLegacyBatch } from '../protocol/records/upgrade-legacy-batch.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
 import { findEntry, findPosition } from './index-lookup.ts';
@@ -53,9 +53,9 @@ export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone
     case lookupTimestamp.latest:
       return done(null, { offset: state.logEndOffset, timestampMs: -1, leaderEpoch: state.epochs.latestEpoch });
     case lookupTimestamp.earliest:
-      return done(null, at(state, state.logStartOffset, -1));
+      return done(null, resultAt(state, state.logStartOffset, -1));
     case lookupTimestamp.earliestLocal:
-      return done(null, at(state, state.localLogStartOffset, -1));
+      return done(null, resultAt(state, state.localLogStartOffset, -1));
     case lookupTimestamp.latestTiered:
     case lookupTimestamp.earliestPendingUpload:
       return done(null, noSuchOffset);
@@ -66,7 +66,7 @@ export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone
   }
 }
 
-function at(state: LogState, offset: number, timestampMs: number): OffsetAndTimestamp {
+function resultAt(state: LogState, offset: number, timestampMs: number): OffsetAndTimestamp {
   // Epochs are known from the log start on.
   const leaderEpoch = state.epochs.epochForOffset(Math.max(offset, state.logStartOffset));
   return { offset, timestampMs, leaderEpoch };
@@ -87,7 +87,7 @@ function lookUpMaxTimestamp(state: LogState, done: LogDone<OffsetAndTimestamp>) 
     // The record itself may have been deleted, and no other record has its timestamp.
     return findInSegment(state, segment, timestampMs, segment.baseOffset, (findError, found) => {
       if (findError !== null || found !== null) return done(findError, found ?? noSuchOffset);
-      return done(null, at(state, offset, timestampMs));
+      return done(null, resultAt(state, offset, timestampMs));
     });
   });
 }
@@ -235,7 +235,7 @@ function findInBatch(
     if (error !== null) return done(error, null);
     if (read < batch.length) return done(new LogError('corrupt', `${segment.file.path} at ${positionBytes}`), null);
     const found = findTimeInBatch(state.environment, batch, timestampMs, startOffset);
-    return done(null, found === null ? null : at(state, found.offset, found.timestampMs));
+    return done(null, found === null ? null : resultAt(state, found.offset, found.timestampMs));
   });
 }
 
@@ -265,8 +265,8 @@ export function findTimeInBatch(
 function openRecords({ checksum, compression }: RecordCodecs, batch: Uint8Array): RecordCursor | null {
   const cursor = new RecordCursor();
   try {
-    if (isOldBatch(batch, 0)) {
-      cursor.openBatch(upgradeOldBatch(batch, 0, 0, checksum, compression, logLimits.lookupBatchBytes), 0);
+    if (isLegacyBatch(batch, 0)) {
+      cursor.openBatch(upgradeLegacyBatch(batch, 0, 0, checksum, compression, logLimits.lookupBatchBytes), 0);
       return cursor;
     }
     const codec = batchCodec(batch, 0);

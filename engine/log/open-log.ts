@@ -8,12 +8,12 @@ import { scanBatches } from './batch-scanner.ts';
 import { closeFiles } from './close.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import {
+  classifyFiles,
   completeSwap,
   type DirectoryFiles,
   finishSwaps,
   removeLeftovers,
   removeSwap,
-  sortFiles,
   withoutSwap,
 } from './directory-files.ts';
 import {
@@ -83,7 +83,7 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
       beginAt(state, options.logStartOffset);
       return done(null, new PartitionLog(state));
     }
-    return new Opening(state, options).run(entries, (openError) => {
+    return new LogLoader(state, options).run(entries, (openError) => {
       state.disk = options.disk;
       if (openError === null) return done(null, new PartitionLog(state));
       // A retry uses new file objects. Report the original error.
@@ -139,10 +139,10 @@ function beginAt(state: LogState, offset: number): void {
   state.producers.clear(offset);
 }
 
-class Opening {
+class LogLoader {
   readonly #state: LogState;
   readonly #options: OpenLogOptions;
-  #files: DirectoryFiles = sortFiles([]);
+  #files: DirectoryFiles = classifyFiles([]);
   #epochsAreLost = false;
   /** Everything from this offset on was verified batch by batch; producer snapshots beyond it are not used. */
   #recoveredFrom = Number.POSITIVE_INFINITY;
@@ -155,7 +155,7 @@ class Opening {
   run(entries: readonly DirectoryEntry[], done: Finished): void {
     const state = this.#state;
     state.isDirectoryMade = true;
-    this.#files = sortFiles(entries);
+    this.#files = classifyFiles(entries);
     state.hadDelayFile = this.#files.names.has(delayFileName);
     inOrder(
       [
@@ -166,7 +166,7 @@ class Opening {
         (next) => this.#findSegments(next),
         (next) => this.#loadEpochs(next),
         (next) => this.#findLogEnd(next),
-        (next) => this.#settleOffsets(next),
+        (next) => this.#reconcileOffsets(next),
         (next) => (this.#epochsAreLost ? rebuildEpochs(state, next) : next(null)),
         (next) => this.#trim(next),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
@@ -291,7 +291,7 @@ class Opening {
     recoverSegments(this.#state, first, this.#writer, this.#options.mayTruncate ?? true, done);
   }
 
-  #settleOffsets(done: Finished) {
+  #reconcileOffsets(done: Finished) {
     const state = this.#state;
     const first = state.segments[0];
     if (first !== undefined && !state.config.isTiered)

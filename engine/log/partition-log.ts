@@ -19,7 +19,13 @@ import { makePartitionDirectory } from './partition-metadata.ts';
 import type { AppendOrigin, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
-import { advanceLogStart, largestTimestampMs, loadLargestTimestamp, retain, retentionDueMs } from './retention.ts';
+import {
+  advanceLogStart,
+  applyRetention,
+  largestTimestampMs,
+  loadLargestTimestamp,
+  retentionDueMs,
+} from './retention.ts';
 import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
 import { LogRepair } from './scrub/log-repair.ts';
 import { SealedSegments } from './sealed-segments.ts';
@@ -255,7 +261,7 @@ export class PartitionLog extends LogStatus {
 
   /** Deletes segments by time, by size and before the log start; their files are removed after file.delete.delay.ms. */
   applyRetention(nowMs: number, done: LogDone<number>): void {
-    retain(this.state, nowMs, done, () => this.#flusher.flushSealed());
+    applyRetention(this.state, nowMs, done, () => this.#flusher.flushSealed());
   }
 
   /** How dirty the log is, and how far it may be cleaned. */

@@ -12,5 +12,5 @@ export class ProducerBudget {
   /** Producers were added since the memory was last measured. */
   hasGrown = false;
   evictedCount = 0;
-  refusedCount = 0;
+  rejectedCount = 0;
 }

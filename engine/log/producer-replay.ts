@@ -84,13 +84,13 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       return true;
     },
     warnIfBroken(state.environment.logger, segment, 'producers', (error) =>
-      error === null ? noteAborted(state, segment, found, done) : done(error),
+      error === null ? recordAborted(state, segment, found, done) : done(error),
     ),
   );
 }
 
 /** Adds missing aborted transactions to a segment's index. */
-function noteAborted(state: LogState, segment: Segment, found: TransactionIndex, done: Finished) {
+function recordAborted(state: LogState, segment: Segment, found: TransactionIndex, done: Finished) {
   const { count } = found.table;
   if (count === 0) return done(null);
   segment.mayHaveAborts = true;

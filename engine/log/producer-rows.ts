@@ -88,7 +88,7 @@ export class ProducerRows {
 
   /** Adds a row of zeros for the id at `at`, which must not have one. */
   protected addRow(bytes: Uint8Array, at: number): number {
-    if (this.size === this.capacity) this.resize(grown(this.size));
+    if (this.size === this.capacity) this.resize(nextCapacity(this.size));
     const row = this.size++ * rowBytes;
     this.setInt(row, 0, readInt32(bytes, at));
     this.setInt(row, 4, readInt32(bytes, at + 4));
@@ -128,6 +128,6 @@ export class ProducerRows {
 }
 
 /** The next capacity. Large tables grow by a quarter, which limits their unused memory. */
-export function grown(count: number): number {
+export function nextCapacity(count: number): number {
   return count < 256 ? Math.max(1, 2 * count) : count + (count >> 2);
 }

@@ -107,7 +107,7 @@ export class ProducerState {
   }
 
   /** Sets `endedAtMs` of the producer of the marker at `at`. */
-  noteEnd(bytes: Uint8Array, at: number, endedAtMs: number): void {
+  recordTransactionEnd(bytes: Uint8Array, at: number, endedAtMs: number): void {
     const row = this.#table.find(bytes, at + batchLayout.producerId);
     if (row >= 0) this.#table.setFloat(row, floatField.endedAtMs, endedAtMs);
   }
@@ -244,7 +244,7 @@ export class ProducerState {
 
   #admit(): ProducerVerdict {
     if (!this.#budget.isExhausted || this.size < producerLimits.alwaysAdmitted) return 'ok';
-    this.#budget.refusedCount++;
+    this.#budget.rejectedCount++;
     return 'too-many-producers';
   }
 
@@ -302,8 +302,8 @@ export class ProducerState {
   /** At the partition's limit, evicts roughly the oldest sixteenth of the producers, as if they had expired. */
   #evictSurplus(): void {
     const { nowSeconds, idleSeconds } = this.#budget;
-    const isOverfull = this.size >= producerLimits.max;
-    this.#evict(isOverfull ? nowSeconds : idleSeconds, oldestSixteenthOf(this.#table));
+    const isOverCapacity = this.size >= producerLimits.max;
+    this.#evict(isOverCapacity ? nowSeconds : idleSeconds, oldestSixteenthOf(this.#table));
   }
 
   #evict(untilSeconds: number, untilOffset: number): void {

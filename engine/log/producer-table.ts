@@ -20,7 +20,7 @@ import {
 } from './chunked-bytes.ts';
 import { noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';
 import type { ProducerKey } from './producer-key.ts';
-import { grown, ProducerRows, rowBytes } from './producer-rows.ts';
+import { nextCapacity, ProducerRows, rowBytes } from './producer-rows.ts';
 
 /** The layout of a batch in a row or a history: two int32 and two float64 fields. An unused entry has no offset. */
 const batch = { lastSequence: 0, offsetDelta: 4, lastOffset: 8, timestampMs: 16, bytes: 24 } as const;
@@ -234,7 +234,7 @@ export class ProducerTable extends ProducerRows {
     if (known >= 0) return known;
     const history = this.historiesEnd;
     if (history === lengthOf(this.histories)) {
-      this.histories = resized(this.histories, history, grown(history / historyBytes) * historyBytes);
+      this.histories = resized(this.histories, history, nextCapacity(history / historyBytes) * historyBytes);
     }
     this.historiesEnd += historyBytes;
     this.setInt(row, intField.history, history);

@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes } from '../protocol/records/batch-view.ts';
-import { hasBatchHeader, isOldBatch, minBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
+import { hasBatchHeader, isLegacyBatch, minBatchBytes, storedLastOffset } from '../protocol/records/old-batches.ts';
 import { corruptAt, findBatch, offsetAt, readLimit } from './find-batch.ts';
 import { loadIndexes } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
@@ -71,7 +71,16 @@ export class LogReader {
     }
     const positions = state.positions;
     if (positions.find(offset)) {
-      return this.#settle(positions.segment!, positions.positionBytes, 0, offset, maxBytes, bound, minOneBatch, done);
+      return this.#finishLocate(
+        positions.segment!,
+        positions.positionBytes,
+        0,
+        offset,
+        maxBytes,
+        bound,
+        minOneBatch,
+        done,
+      );
     }
     return this.#search(offset, segmentIndexFor(state.segments, offset), maxBytes, bound, minOneBatch, done);
   }
@@ -143,7 +152,7 @@ export class LogReader {
         if (at > 0) break;
         return done(corruptAt(segment, location.positionBytes), noResult);
       }
-      gapAt = baseOffset > nextOffset && !isOldBatch(bytes, at) ? at : -1;
+      gapAt = baseOffset > nextOffset && !isLegacyBatch(bytes, at) ? at : -1;
       gapOffset = nextOffset;
       nextOffset = lastOffset + 1;
       at += size;
@@ -206,7 +215,7 @@ export class LogReader {
         if (segment.isGone) return again();
         if (error !== null) return done(error, nothing);
         if (batch.sizeBytes > 0)
-          return this.#settle(
+          return this.#finishLocate(
             segment,
             batch.positionBytes,
             batch.sizeBytes,
@@ -223,7 +232,7 @@ export class LogReader {
     });
   }
 
-  #settle(
+  #finishLocate(
     from: Segment,
     position: number,
     firstBatchBytes: number,

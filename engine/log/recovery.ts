@@ -132,7 +132,7 @@ function recoverSegment(state: LogState, segment: Segment, mayTruncate: boolean,
   scanBatches(state.disk, request, visit, (error, endBytes, outcome) => {
     const finish = () => {
       state.logEndOffset = endOffset;
-      if (segment !== state.activeSegment) segment.endTimes(indexes);
+      if (segment !== state.activeSegment) segment.sealTimeIndex(indexes);
       inOrder(
         [
           (next) => removeIndexFiles(state, segment, next),

@@ -25,7 +25,7 @@ export function advanceLogStart(state: LogState, offset: number): boolean {
 }
 
 /** The local retention limits; -1 means unlimited. */
-function diskLimits({ config }: LogState): { retentionMs: number; retentionBytes: number } {
+function localRetention({ config }: LogState): { retentionMs: number; retentionBytes: number } {
   if (isUploadEnabled(config))
     return { retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes };
   return config.cleanupDelete ? config : { retentionMs: -1, retentionBytes: -1 };
@@ -39,7 +39,7 @@ function isUploadEnabled({ isTiered, isCopyDisabled }: LogConfig): boolean {
 }
 
 /** Applies retention when no flush is running. Appends continue, unless they outrun retention and get backpressure. */
-export function retain(state: LogState, nowMs: number, done: LogDone<number>, flushSealed: () => void): void {
+export function applyRetention(state: LogState, nowMs: number, done: LogDone<number>, flushSealed: () => void): void {
   const retention: ActiveRetention = { fromOffset: state.stagedEndOffset, whenEnded: [] };
   state.retention ??= retention;
   const finish: LogDone<number> = (error, count) => {
@@ -126,7 +126,7 @@ function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
 
 /** For time-based retention, loads the segments' timestamps from the oldest up to the first that has not expired. */
 function loadOldest(state: LogState, nowMs: number, done: Finished) {
-  const { retentionMs } = diskLimits(state);
+  const { retentionMs } = localRetention(state);
   if (retentionMs < 0) return done(null);
   let isYoung = false;
   return eachInOrder(
@@ -164,14 +164,14 @@ export function loadLargestTimestamp(state: LogState, segment: Segment, done: Fi
 
 /** When the oldest segment expires. This relies on its timestamps, which are loaded once retention has run. */
 export function retentionDueMs(state: LogState): number {
-  const { retentionMs } = diskLimits(state);
+  const { retentionMs } = localRetention(state);
   const oldest = state.segments[0];
   if (retentionMs < 0 || oldest === undefined) return Number.MAX_SAFE_INTEGER;
   return Math.min(Number.MAX_SAFE_INTEGER, largestTimestampMs(oldest) + retentionMs);
 }
 
 function countDeletable(state: LogState, nowMs: number): number {
-  const { retentionMs, retentionBytes } = diskLimits(state);
+  const { retentionMs, retentionBytes } = localRetention(state);
   const waitsForTier = isUploadEnabled(state.config);
   let surplusBytes = Number.NEGATIVE_INFINITY;
   if (retentionBytes >= 0) {

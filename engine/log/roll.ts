@@ -13,7 +13,7 @@ export function rollSegment(state: LogState, baseOffset: number, nowMs: number):
   assert(baseOffset > (sealed?.baseOffset ?? -1), 'a segment must begin after the one before');
   assert(baseOffset >= state.stagedEndOffset, 'a segment must begin at the end of the log, or later');
   if (sealed !== null) {
-    sealed.endTimes(sealed.indexes!);
+    sealed.sealTimeIndex(sealed.indexes!);
     state.producers.mapEndOffset = baseOffset;
     takeSnapshot(state, baseOffset);
   }

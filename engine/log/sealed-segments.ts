@@ -86,7 +86,7 @@ export class SealedSegments {
       if (state.isClosed) return finish(closedError(state.directory), null);
       if (segment.isGone || !segment.isFlushed) return finish(null, null);
       return loadLargestTimestamp(state, segment, (error) => {
-        if (error !== null || !this.hasWaitedEnough(segment, nowMs)) finish(error, null);
+        if (error !== null || !this.isCopyDue(segment, nowMs)) finish(error, null);
         else describe(state, segment, nextOffset, finish);
       });
     });
@@ -100,7 +100,7 @@ export class SealedSegments {
   /**
    * KIP-1241: reaching either limit is enough, and -1 disables a limit. A future timestamp does not delay the upload.
    */
-  private hasWaitedEnough(segment: Segment, nowMs: number): boolean {
+  private isCopyDue(segment: Segment, nowMs: number): boolean {
     const { copyLagMs, copyLagBytes } = this.state.config;
     const ageMs = nowMs - largestTimestampMs(segment);
     if (copyLagMs >= 0 && (ageMs < 0 || ageMs >= copyLagMs)) return true;

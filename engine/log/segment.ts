@@ -149,7 +149,7 @@ export class Segment {
   }
 
   /** Ends the time index with the max timestamp, once all batches are indexed in `loaded`. */
-  endTimes(loaded: SegmentIndexes): void {
+  sealTimeIndex(loaded: SegmentIndexes): void {
     loaded.times.maybeAppend(this.maxTimestampMs, this.offsetOfMaxTimestamp);
     this.isTimeless = this.maxTimestampMs < 0;
   }

@@ -1,6 +1,6 @@
 /**
  * Writes a log's small files: index tails, producer snapshots and leader epochs. Their directory entries are not
- * durable until `syncNames`, which is called once after all of them.
+ * durable until `syncDirectory`, which is called once after all of them.
  */
 import { logLimits } from '../base/limits.ts';
 import { eachConcurrently, eachInOrder } from './continuation.ts';
@@ -11,7 +11,7 @@ import type { LogState, PendingSnapshot } from './log-state.ts';
 import { takeSnapshot } from './roll.ts';
 
 /** Syncs the log's directory if its entries have changed. */
-export function syncNames(state: LogState, done: Finished): void {
+export function syncDirectory(state: LogState, done: Finished): void {
   if (!state.areNamesDirty) {
     done(null);
     return;
@@ -21,7 +21,7 @@ export function syncNames(state: LogState, done: Finished): void {
 }
 
 /** Adds the last index entry and takes a producer snapshot at the end of the log, for the next start. */
-export function takeTails(state: LogState): void {
+export function captureEndState(state: LogState): void {
   const active = state.activeSegment!;
   active.indexes?.times.maybeAppend(active.maxTimestampMs, active.offsetOfMaxTimestamp);
   if (state.producers.mapEndOffset <= state.logEndOffset) takeSnapshot(state, state.logEndOffset);

@@ -10,8 +10,12 @@ import { rollSegment, takeSnapshot } from './roll.ts';
  * there as a snapshot, so that it survives a crash. Runs with `writes` and `flushes` held.
  */
 export function takeOver(state: LogState, from: LogState, done: Finished): void {
-  const isCopy = state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
-  assert(isCopy && state.logEndOffset === from.logEndOffset, 'a future log must be complete before it takes over');
+  const isRestoredOrMirrored =
+    state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
+  assert(
+    isRestoredOrMirrored && state.logEndOffset === from.logEndOffset,
+    'a future log must be complete before it takes over',
+  );
   state.producers = from.producers;
   state.cleanedOffset = from.cleanedOffset;
   inheritState(state, from);

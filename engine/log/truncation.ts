@@ -13,7 +13,7 @@ import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import type { Segment, SegmentIndexes } from './segment.ts';
-import { syncNames, writeSnapshots } from './state-files.ts';
+import { syncDirectory, writeSnapshots } from './state-files.ts';
 
 /**
  * Removes every batch with records at or after `offset`, so that the log ends with the last remaining batch. Runs with
@@ -43,7 +43,7 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
   return inOrder(
     [
       (next) => writeSnapshots(state, next),
-      (next) => syncNames(state, next),
+      (next) => syncDirectory(state, next),
       (next) => eachInOrder(removed.reverse(), (segment, each) => dropDurably(state, segment, each), next),
       (next) => {
         state.loadedIndexes.forget(last);

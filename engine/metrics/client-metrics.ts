@@ -136,7 +136,7 @@ function isSubscribed(name: string, { subscribed }: ClientPush): boolean {
 
 /** The prefix keeps clients from posing as the node, and the broker's labels come before those of the client. */
 function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, push: ClientPush): Series {
-  const plain = plainName(given);
+  const plain = sanitizeName(given);
   const prefixed = plain.startsWith('org_apache_kafka_') ? plain : `client_${plain}`;
   const labels = new Map([
     ['client_id', push.clientId],
@@ -144,7 +144,7 @@ function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, pu
     ['user', push.user],
   ]);
   for (const [key, text] of attributes.slice(0, clientMetricLimits.attributes)) {
-    const label = plainName(key).replace(/^[\d_]+/, '');
+    const label = sanitizeName(key).replace(/^[\d_]+/, '');
     if (label !== '' && text !== '' && !labels.has(label) && !reservedLabels.has(label)) labels.set(label, text);
   }
   return {
@@ -155,4 +155,4 @@ function seriesOf({ name: given, attributes, value, isCounter }: PushedPoint, pu
   };
 }
 
-const plainName = (text: string): string => text.replace(/\W/g, '_');
+const sanitizeName = (text: string): string => text.replace(/\W/g, '_');

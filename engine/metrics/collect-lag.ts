@@ -29,7 +29,7 @@ export function collectLag(out: Exposition, source: MetricsSource, { groups, lef
     topics: withLargestLag(topics, maxPartitions),
     partitions: withLargestLag(partitions, maxPartitions),
   };
-  const [consumers, shares] = [only(all, false), only(all, true)];
+  const [consumers, shares] = [filterByType(all, false), filterByType(all, true)];
   if (lagNames.includes('kafka_exporter')) collectAsExporter(out, consumers, groups);
   if (lagNames.includes('burrow')) collectAsBurrow(out, consumers, clusterId);
   write(out, 'kafka_consumergroup_lag_seconds', consumers.partitions, 'seconds');
@@ -78,7 +78,7 @@ function withLargestLag(lines: readonly Line[], max: number): readonly Line[] {
   return lines.length <= max ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, max);
 }
 
-function only({ groups, topics, partitions }: Lines, isShare: boolean): Lines {
+function filterByType({ groups, topics, partitions }: Lines, isShare: boolean): Lines {
   const of = (lines: readonly Line[]): Line[] => lines.filter((line) => line.isShare === isShare);
   return { groups: of(groups), topics: of(topics), partitions: of(partitions) };
 }

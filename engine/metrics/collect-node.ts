@@ -1,10 +1,10 @@
-import type { ProcessFacts } from '../base/process-facts.ts';
+import type { ProcessStats } from '../base/process-stats.ts';
 import { histogramCell } from './cell-layout.ts';
 import { countAll, summary } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
 import { bucketCount, lowerBoundUs } from './latency-buckets.ts';
 import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
-import type { Sums } from './recent.ts';
+import type { Sums } from './recent-sums.ts';
 import { sumKey } from './thread-sums.ts';
 
 const controller = 'kafka_controller_kafkacontroller_';
@@ -82,7 +82,7 @@ export function collectLogs(out: Exposition, source: MetricsSource, sums: Sums):
   summary(out.begin('kafka_log_logflushstats_logflushrateandtimems'), source, flushes, sumKey.flushTimes, []);
 }
 
-export function collectProcess(out: Exposition, facts: ProcessFacts): void {
+export function collectProcess(out: Exposition, facts: ProcessStats): void {
   out.single('process_cpu_seconds_total', facts.cpuSeconds);
   out.single('process_resident_memory_bytes', facts.residentBytes);
   if (facts.openFiles !== undefined) out.single('process_open_fds', facts.openFiles);

@@ -1,5 +1,5 @@
 import type { Exposition } from './exposition.ts';
-import type { PartitionFacts } from './metadata-reader.ts';
+import type { PartitionStats } from './metadata-reader.ts';
 import type { MetricsSource } from './metrics-source.ts';
 
 interface PartitionTotals {
@@ -78,7 +78,7 @@ export function collectPartitions(out: Exposition, source: MetricsSource): void 
   out.single('millrace_partitions_omitted', leftOut);
 }
 
-function add(totals: PartitionTotals, facts: PartitionFacts, { nodeId, node, reader }: MetricsSource): void {
+function add(totals: PartitionTotals, facts: PartitionStats, { nodeId, node, reader }: MetricsSource): void {
   const { leader, replicas, inSync } = facts;
   totals.all += 1;
   if (facts.isReplica) totals.replicas += 1;

@@ -9,7 +9,7 @@ import {
 import { nativeHistogram, sumScalar } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
 import { type MetricsSource, runningShards } from './metrics-source.ts';
-import type { Sums } from './recent.ts';
+import type { Sums } from './recent-sums.ts';
 import { sumKey } from './thread-sums.ts';
 
 export function collectShards(out: Exposition, source: MetricsSource, sums: Sums): void {
@@ -20,15 +20,15 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.single('millrace_shard_handoffs_total', node.get('handoffs'));
   out.single('millrace_shard_failed_handoffs_total', node.get('failedHandoffs'));
   out.begin('millrace_shard_load');
-  eachShard(source, (shard) => out.sample(node.ofShard(shard, 'load'), shard));
+  eachShard(source, (shard) => out.sample(node.getShardField(shard, 'load'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
   counter(out, source, 'millrace_shard_idle_seconds_total', 'idleMs', 1 / 1000);
   out.begin('millrace_shard_turn_duration_seconds');
   eachShard(source, (shard, cells) => nativeHistogram(out, cells.subarray(cellStart.turnTimes), String(shard)));
   out.begin('millrace_shard_pulse_age_seconds');
-  eachShard(source, (shard) => out.sample(node.ofShard(shard, 'lateMs') / 1000, shard));
+  eachShard(source, (shard) => out.sample(node.getShardField(shard, 'lateMs') / 1000, shard));
   out.begin('millrace_shard_restarts_total');
-  eachShard(source, (shard) => out.sample(node.ofShard(shard, 'deaths'), shard));
+  eachShard(source, (shard) => out.sample(node.getShardField(shard, 'deaths'), shard));
   out.begin('millrace_copied_bytes_total');
   eachShard(source, (shard, cells) => {
     out.sample(cells[scalarCell.copiedProduceBytes]!, shard, 'in');

@@ -1,8 +1,8 @@
-import { type TierFigures, tierTroubles } from '../protocol/tier-report.ts';
+import { type TierMetrics, tierTroubles } from '../protocol/tier-report.ts';
 import type { Exposition } from './exposition.ts';
 import type { MetricsSource } from './metrics-source.ts';
 
-const names: Readonly<Record<keyof TierFigures, string>> = {
+const names: Readonly<Record<keyof TierMetrics, string>> = {
   copyRequests: 'kafka_server_brokertopicmetrics_remotecopyrequests_total',
   copyBytes: 'kafka_server_brokertopicmetrics_remotecopybytes_total',
   copyErrors: 'kafka_server_brokertopicmetrics_remotecopyerrors_total',
@@ -26,7 +26,7 @@ const names: Readonly<Record<keyof TierFigures, string>> = {
 export function collectTier(out: Exposition, source: MetricsSource): void {
   const report = source.tier?.();
   if (report === undefined) return;
-  for (const [figure, name] of Object.entries(names) as [keyof TierFigures, string][]) {
+  for (const [figure, name] of Object.entries(names) as [keyof TierMetrics, string][]) {
     out.begin(name).sample(report.total[figure], '');
     for (const [topic, figures] of report.topics) out.sample(figures[figure], topic);
   }

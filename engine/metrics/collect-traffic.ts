@@ -21,7 +21,7 @@ import {
 import type { Exposition } from './exposition.ts';
 import { bucketCount, countBelow, quantileMs } from './latency-buckets.ts';
 import type { MetricsSource } from './metrics-source.ts';
-import type { Sums } from './recent.ts';
+import type { Sums } from './recent-sums.ts';
 import { sumKey } from './thread-sums.ts';
 import { topicSlotsOf } from './topic-cells.ts';
 

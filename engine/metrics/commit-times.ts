@@ -6,12 +6,12 @@ const maxTimed = 4096;
 /** Measures the time from writing metadata records to their commit. */
 export class CommitTimes {
   private readonly nowMs: () => number;
-  private readonly taken: (ms: number) => void;
+  private readonly onCommit: (ms: number) => void;
   private pending: { readonly endOffset: Offset; readonly atMs: number }[] = [];
 
   constructor(nowMs: () => number, taken: (ms: number) => void) {
     this.nowMs = nowMs;
-    this.taken = taken;
+    this.onCommit = taken;
   }
 
   appended(endOffset: Offset): void {
@@ -20,7 +20,7 @@ export class CommitTimes {
 
   committed(highWatermark: Offset): void {
     while (this.pending.length > 0 && this.pending[0]!.endOffset <= highWatermark) {
-      this.taken(this.nowMs() - this.pending.shift()!.atMs);
+      this.onCommit(this.nowMs() - this.pending.shift()!.atMs);
     }
   }
 

@@ -71,11 +71,11 @@ export class Exposition {
 }
 
 /** A page in Prometheus' text format 0.0.4, or in OpenMetrics 1.0. */
-export function pageOf(families: readonly MetricFamily[], format: ExpositionFormat): string {
+export function renderFamilies(families: readonly MetricFamily[], format: ExpositionFormat): string {
   const isOpen = format === 'openmetrics';
   const lines: string[] = [];
   for (const family of families) {
-    lines.push(headOf(family, isOpen));
+    lines.push(headerOf(family, isOpen));
     for (const { suffix, labels, value } of family.samples) {
       const pairs = labels.map(([name, text]) => `${name}="${escapeLabel(text)}"`);
       lines.push(`${family.name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatNumber(value)}\n`);
@@ -85,7 +85,7 @@ export function pageOf(families: readonly MetricFamily[], format: ExpositionForm
 }
 
 /** OpenMetrics headers use the family name without the samples' suffixes. The older format uses the sample name. */
-function headOf({ name, type, help }: MetricFamily, isOpen: boolean): string {
+function headerOf({ name, type, help }: MetricFamily, isOpen: boolean): string {
   const head = (shown: string, text: string, kind: string) => `# HELP ${shown} ${text}\n# TYPE ${shown} ${kind}\n`;
   if (isOpen) return head(type === 'counter' ? name.replace(/_total$/, '') : name, escapeLabel(help), type);
   return type === 'info' ? head(`${name}_info`, escapeHelp(help), 'gauge') : head(name, escapeHelp(help), type);

@@ -26,8 +26,8 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
   const { node, directories } = source;
   const shards = Array.from({ length: runningShards(source) }, (_, shard) => ({
     shard,
-    isAlive: node.ofShard(shard, 'isAlive') === 1,
-    lateMs: Math.round(node.ofShard(shard, 'lateMs')),
+    isAlive: node.getShardField(shard, 'isAlive') === 1,
+    lateMs: Math.round(node.getShardField(shard, 'lateMs')),
   }));
   const reasons: string[] = [];
   const silentMs = moment.sharedMs - node.get('writtenAtMs');

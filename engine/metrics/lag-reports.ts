@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { type LagReport, wholeGroups } from './lag.ts';
+import { type LagReport, mergeGroups } from './lag.ts';
 
 /** How long a scrape waits for shards. After that it takes their last reports. */
 export const shardWaitMs = 2000;
@@ -9,13 +9,13 @@ export const oldestReportMs = 150_000;
 /** Asks shards for the lag of their groups, and keeps the last report of each. */
 export class LagReports {
   private readonly clock: Pick<Clock, 'schedule'>;
-  private readonly ask: (shard: number) => void;
+  private readonly requestReport: (shard: number) => void;
   private readonly reports = new Map<number, { readonly report: LagReport; readonly atMs: number }>();
   private round: { readonly left: Set<number>; readonly ended: Promise<void>; end(): void } | undefined;
 
   constructor(clock: Pick<Clock, 'schedule'>, ask: (shard: number) => void) {
     this.clock = clock;
-    this.ask = ask;
+    this.requestReport = ask;
   }
 
   /** Resolves when the shards have responded or timed out. Concurrent scrapes share the same responses. */
@@ -29,7 +29,7 @@ export class LagReports {
     };
     const timer = this.clock.schedule(shardWaitMs, end);
     this.round = { left: new Set(shards), ended, end };
-    for (const shard of shards) this.ask(shard);
+    for (const shard of shards) this.requestReport(shard);
     return ended;
   }
 
@@ -43,7 +43,7 @@ export class LagReports {
   all(nowMs: number): LagReport {
     const reports = [...this.reports.values()].filter(({ atMs }) => nowMs - atMs <= oldestReportMs);
     return {
-      groups: wholeGroups(reports.flatMap(({ report }) => report.groups)),
+      groups: mergeGroups(reports.flatMap(({ report }) => report.groups)),
       leftOut: reports.reduce((sum, { report }) => sum + report.leftOut, 0),
     };
   }

@@ -1,5 +1,5 @@
 import type { GroupTotals } from '../protocol/load-report.ts';
-import { type ReadPosition, type Unread, unreadTime } from '../protocol/unread-times.ts';
+import { type ReadPosition, type UnreadInfo, unreadTime } from '../protocol/unread-times.ts';
 
 export interface GroupPosition extends ReadPosition {
   /** For a share group, the number of completed records at or after `offset`. */
@@ -31,7 +31,7 @@ export interface LagReport {
   readonly leftOut: number;
 }
 
-export function lagAt(position: GroupPosition, unread: Unread | undefined, wallMs: number): PartitionLag {
+export function lagAt(position: GroupPosition, unread: UnreadInfo | undefined, wallMs: number): PartitionLag {
   const { topic, partition, offset, finished = 0 } = position;
   if (unread === undefined) return { topic, partition, offset, records: null, seconds: null };
   const { endOffset, timestampMs } = unread;
@@ -53,7 +53,7 @@ export function lagOfAll(partitions: readonly PartitionLag[]): Pick<PartitionLag
 }
 
 /** Joins the parts of each group: the partitions of a share group are spread over the shards. */
-export function wholeGroups(parts: readonly GroupLag[]): GroupLag[] {
+export function mergeGroups(parts: readonly GroupLag[]): GroupLag[] {
   return [...Map.groupBy(parts, ({ isShare, group }) => `${isShare} ${group}`).values()].map((same) => ({
     ...same[0]!,
     members: same.find(({ members }) => members !== null)?.members ?? null,

@@ -13,7 +13,7 @@ export interface MeasuredTopic {
   readonly retentionBytes: number | undefined;
 }
 
-export interface PartitionFacts {
+export interface PartitionStats {
   topicRow: TopicRow;
   partition: number;
   leader: NodeId;
@@ -38,8 +38,8 @@ export class MetadataReader {
   private readonly metadata: SharedMetadata;
   private readonly nodeId: NodeId;
   private readonly words = new Int32Array(rowWords);
-  private readonly known = new Map<TopicRow, MeasuredTopic>();
-  private readonly facts: PartitionFacts = {
+  private readonly topicCache = new Map<TopicRow, MeasuredTopic>();
+  private readonly facts: PartitionStats = {
     topicRow: -1,
     partition: -1,
     leader: -1,
@@ -60,19 +60,19 @@ export class MetadataReader {
     const { topics } = this.metadata;
     for (let attempt = 0; attempt < tries; attempt++) {
       if (!topics.isLive(row)) break;
-      const known = this.known.get(row);
+      const known = this.topicCache.get(row);
       if (known !== undefined && known.sequence === topics.sequenceOf(row)) return known;
       const facts = this.readTopic(row);
       if (facts === undefined) continue;
-      this.known.set(row, facts);
+      this.topicCache.set(row, facts);
       return facts;
     }
-    this.known.delete(row);
+    this.topicCache.delete(row);
     return undefined;
   }
 
   /** Visits the live partitions. `facts` is valid only during the callback. */
-  forEachPartition(visit: (row: PartitionRow, facts: PartitionFacts) => void): void {
+  forEachPartition(visit: (row: PartitionRow, facts: PartitionStats) => void): void {
     this.metadata.partitions.forEachRow((row) => {
       for (let attempt = 0; attempt < tries; attempt++) {
         if (!this.readPartition(row)) continue;

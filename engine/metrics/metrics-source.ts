@@ -7,7 +7,7 @@ import type { ClientMetrics } from './client-metrics.ts';
 import type { LagReport } from './lag.ts';
 import type { MetadataReader } from './metadata-reader.ts';
 import type { NodeCells } from './node-cells.ts';
-import type { Recent } from './recent.ts';
+import type { RecentSums } from './recent-sums.ts';
 import type { ShareMetrics } from './share-activity.ts';
 
 /** The inputs of all metrics: shared memory, and earlier readings of it. */
@@ -24,7 +24,7 @@ export interface MetricsSource {
   readonly node: NodeCells;
   readonly metadata: SharedMetadata;
   readonly reader: MetadataReader;
-  readonly recent: Recent;
+  readonly recent: RecentSums;
   readonly throttled: ThrottledRates;
   readonly directories: readonly DirectorySource[];
   /** How many partitions get metrics of their own. */

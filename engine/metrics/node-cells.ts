@@ -101,11 +101,11 @@ export class NodeCells {
     this.set('raftRole', Math.max(0, raftRoles.indexOf(role)));
   }
 
-  ofShard(shard: ThreadIndex, field: ShardField): number {
+  getShardField(shard: ThreadIndex, field: ShardField): number {
     return this.cells[this.at(shard, field)]!;
   }
 
-  setOfShard(shard: ThreadIndex, field: ShardField, value: number | boolean): void {
+  setShardField(shard: ThreadIndex, field: ShardField, value: number | boolean): void {
     this.cells[this.at(shard, field)] = Number(value);
   }
 

@@ -1,4 +1,4 @@
-import type { ProcessFacts } from '../base/process-facts.ts';
+import type { ProcessStats } from '../base/process-stats.ts';
 import { withDeprecatedNames } from './catalog.ts';
 import { collectGroups } from './collect-groups.ts';
 import { collectLag } from './collect-lag.ts';
@@ -14,7 +14,7 @@ import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
 import { sumThreads } from './thread-sums.ts';
 
 /** All metrics, from shared memory as it is now and from what shards and clients have reported. */
-export function renderMetrics(source: MetricsSource, facts: ProcessFacts, moment: MetricsMoment): MetricFamily[] {
+export function renderMetrics(source: MetricsSource, facts: ProcessStats, moment: MetricsMoment): MetricFamily[] {
   const out = new Exposition();
   const sums = sumThreads(source.threads);
   collectTopics(out, source);

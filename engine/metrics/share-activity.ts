@@ -78,7 +78,7 @@ export class ShareTotals {
   reported(shard: number, report: ShareReport, atMs: number): void {
     this.reports.set(shard, { report, atMs });
     for (const activity of report.partitions) {
-      for (const [table, labels] of this.placesOf(activity)) {
+      for (const [table, labels] of this.seriesTargets(activity)) {
         const key = keyOf(labels);
         if (!table.has(key) && table.size < this.maxSeries) {
           const records = { available: 0, acquired: 0, archiving: 0 };
@@ -105,7 +105,7 @@ export class ShareTotals {
       if (nowMs - atMs > oldestReportMs) continue;
       omitted += report.leftOut;
       for (const activity of report.partitions) {
-        const [group, partition] = this.placesOf(activity).map(([table, labels]) => table.get(keyOf(labels)));
+        const [group, partition] = this.seriesTargets(activity).map(([table, labels]) => table.get(keyOf(labels)));
         if (activity.records === null) continue;
         if (partition === undefined) omitted++;
         for (const series of [group, partition])
@@ -115,7 +115,7 @@ export class ShareTotals {
     return { groups: [...this.groups.values()], partitions: [...this.partitions.values()], omitted };
   }
 
-  private placesOf({ group, topic, partition }: SharePartitionActivity) {
+  private seriesTargets({ group, topic, partition }: SharePartitionActivity) {
     return [
       [this.groups, [group]],
       [this.partitions, [group, topic, partition]],

@@ -1,5 +1,5 @@
 import { cellStart, countedApis, histogramCell, scalarCell } from './cell-layout.ts';
-import type { Sums } from './recent.ts';
+import type { Sums } from './recent-sums.ts';
 
 /** The keys of the cross-thread sums in `Recent`: the per-API histograms, followed by the global sums. */
 export const sumKey = {

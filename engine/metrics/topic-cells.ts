@@ -13,9 +13,9 @@ export class TopicCells {
   private readonly starts: (number | undefined)[] = [];
   private readonly generations: (number | undefined)[] = [];
   /** A dummy slot for topics without their own counters. It is never read. */
-  private readonly nowhere: number;
+  private readonly dummySlot: number;
   private used = 0;
-  private lookAgainAt = 0;
+  private rescanCountdown = 0;
 
   /**
    * `cells` are the thread's counters, whose last slot is the dummy. `isCurrent` checks that a row still holds the
@@ -25,7 +25,7 @@ export class TopicCells {
     this.cells = cells;
     this.isCurrent = isCurrent;
     this.slots = topicSlotsOf(cells);
-    this.nowhere = cellStart.topics + this.slots * topicCell.each;
+    this.dummySlot = cellStart.topics + this.slots * topicCell.each;
     for (; this.used < this.slots; this.used++) {
       const start = this.startOf(this.used);
       const key = cells[start + topicCell.key]!;
@@ -44,8 +44,8 @@ export class TopicCells {
   }
 
   private assign(topicRow: number, generation: number): number {
-    const start = this.used < this.slots ? this.startOf(this.used++) : this.abandoned();
-    if (start === -1) return this.nowhere;
+    const start = this.used < this.slots ? this.startOf(this.used++) : this.findAbandonedSlot();
+    if (start === -1) return this.dummySlot;
     const { cells } = this;
     // A reader checks the key before and after it reads the counts, so counts that it reads under this key are this
     // topic's.
@@ -60,9 +60,9 @@ export class TopicCells {
   /**
    * Finds a deleted topic's slot, or returns -1. The full scan is rate-limited, because many topics may want a slot.
    */
-  private abandoned(): number {
-    if (this.lookAgainAt > 0) {
-      this.lookAgainAt -= 1;
+  private findAbandonedSlot(): number {
+    if (this.rescanCountdown > 0) {
+      this.rescanCountdown -= 1;
       return -1;
     }
     for (let slot = 0; slot < this.slots; slot++) {
@@ -73,7 +73,7 @@ export class TopicCells {
       if (this.starts[row] === start) this.starts[row] = undefined;
       return start;
     }
-    this.lookAgainAt = 10_000;
+    this.rescanCountdown = 10_000;
     return -1;
   }
 

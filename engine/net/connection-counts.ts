@@ -1,4 +1,4 @@
-import { plainAddress } from '../base/host-address.ts';
+import { normalizeAddress } from '../base/host-address.ts';
 import { textHash } from '../base/text-hash.ts';
 
 /**
@@ -32,12 +32,12 @@ export type ConnectionRejection = 'max.connections' | 'max.connections.per.ip' |
 export class ConnectionCounts {
   private readonly words: Int32Array;
   /** Where the shard's own counts begin in `words`. */
-  private readonly own: number;
+  private readonly ownOffset: number;
   private readonly limits: () => ConnectionLimits;
 
   constructor(buffer: SharedArrayBuffer, shard: number, limits: () => ConnectionLimits) {
     this.words = new Int32Array(buffer);
-    this.own = ownStart(shard);
+    this.ownOffset = ownStart(shard);
     this.limits = limits;
   }
 
@@ -55,7 +55,7 @@ export class ConnectionCounts {
   /** Transfers a connection's count from one shard to another. */
   static move(buffer: SharedArrayBuffer, from: number, to: number, address: string): void {
     const words = new Int32Array(buffer);
-    for (const at of [0, placeOf(words, plainAddress(address))]) {
+    for (const at of [0, slotOf(words, normalizeAddress(address))]) {
       Atomics.sub(words, ownStart(from) + at, 1);
       Atomics.add(words, ownStart(to) + at, 1);
     }
@@ -68,14 +68,14 @@ export class ConnectionCounts {
 
   /** Whether some other shard has fewer connections. */
   isOverShare(shards: number): boolean {
-    const own = Atomics.load(this.words, this.own);
+    const own = Atomics.load(this.words, this.ownOffset);
     for (let shard = 0; shard < shards; shard++) if (Atomics.load(this.words, ownStart(shard)) < own) return true;
     return false;
   }
 
   /** A connection may move only to a shard that has no more connections than this one. */
   mayMoveTo(shard: number): boolean {
-    return Atomics.load(this.words, ownStart(shard)) <= Atomics.load(this.words, this.own);
+    return Atomics.load(this.words, ownStart(shard)) <= Atomics.load(this.words, this.ownOffset);
   }
 
   get total(): number {
@@ -89,25 +89,25 @@ export class ConnectionCounts {
    */
   enter(address: string, isOfBroker = false): 'served' | 'waits' | ConnectionRejection {
     const { maxConnectionsPerIp, perIpOverrides, keptForBrokers } = this.limits();
-    const { maxOfClients } = this;
-    const ip = plainAddress(address);
-    const place = placeOf(this.words, ip);
+    const { maxClientConnections } = this;
+    const ip = normalizeAddress(address);
+    const place = slotOf(this.words, ip);
     if (!this.addBelow(place, perIpOverrides.get(ip) ?? maxConnectionsPerIp)) return 'max.connections.per.ip';
     if (isOfBroker) {
-      if (this.addBelow(0, maxOfClients + keptForBrokers)) return 'served';
+      if (this.addBelow(0, maxClientConnections + keptForBrokers)) return 'served';
     } else {
       // New connections queue behind those already waiting.
       if (Atomics.load(this.words, waitingAt) > 0 && this.addWaiting()) return 'waits';
-      if (this.addBelow(0, maxOfClients)) return 'served';
+      if (this.addBelow(0, maxClientConnections)) return 'served';
       if (this.addWaiting()) return 'waits';
     }
     this.add(place, -1);
-    return maxOfClients === this.limits().maxConnections ? 'max.connections' : 'open files';
+    return maxClientConnections === this.limits().maxConnections ? 'max.connections' : 'open files';
   }
 
   /** Counts a waiting connection as served, if there is room. */
   admit(): boolean {
-    if (!this.addBelow(0, this.maxOfClients)) return false;
+    if (!this.addBelow(0, this.maxClientConnections)) return false;
     this.add(waitingAt, -1);
     return true;
   }
@@ -119,10 +119,10 @@ export class ConnectionCounts {
   get excess(): number {
     const { total } = this;
     const excess = total - this.limits().maxConnections;
-    return excess <= 0 ? 0 : Math.ceil((excess * Atomics.load(this.words, this.own)) / total);
+    return excess <= 0 ? 0 : Math.ceil((excess * Atomics.load(this.words, this.ownOffset)) / total);
   }
 
-  private get maxOfClients(): number {
+  private get maxClientConnections(): number {
     const { maxConnections, ceiling, keptForBrokers } = this.limits();
     return Math.min(maxConnections, ceiling - keptForBrokers);
   }
@@ -136,16 +136,16 @@ export class ConnectionCounts {
   /** Releases the count of a waiting connection that has closed. */
   leaveWaiting(address: string): void {
     this.add(waitingAt, -1);
-    this.add(placeOf(this.words, plainAddress(address)), -1);
+    this.add(slotOf(this.words, normalizeAddress(address)), -1);
   }
 
   leave(address: string): void {
     this.add(0, -1);
-    this.add(placeOf(this.words, plainAddress(address)), -1);
+    this.add(slotOf(this.words, normalizeAddress(address)), -1);
   }
 
   private add(at: number, amount: number): void {
-    Atomics.add(this.words, this.own + at, amount);
+    Atomics.add(this.words, this.ownOffset + at, amount);
     Atomics.add(this.words, at, amount);
   }
 
@@ -154,7 +154,7 @@ export class ConnectionCounts {
     for (let count = Atomics.load(this.words, at); count < limit; ) {
       const found = Atomics.compareExchange(this.words, at, count, count + 1);
       if (found === count) {
-        Atomics.add(this.words, this.own + at, 1);
+        Atomics.add(this.words, this.ownOffset + at, 1);
         return true;
       }
       count = found;
@@ -168,7 +168,7 @@ function ownStart(shard: number): number {
 }
 
 /** The index of an address's count. Slot owners are stored after all the counts, as a hash, or 0 for a free slot. */
-function placeOf(words: Int32Array, address: string): number {
+function slotOf(words: Int32Array, address: string): number {
   const hash = textHash(address) | 0;
   const owner = hash === 0 ? 1 : hash;
   const owners = words.length - places;

@@ -26,14 +26,14 @@ export class ConnectionRate {
    * Reserves a time slot, and returns the delay until it. Returns -1 without reserving if the delay is too long, since
    * a flood would otherwise delay later connections for hours.
    *
-   * @param savedMs how long unused slots accumulate.
+   * @param burstMs how long unused slots accumulate.
    */
-  take(perSecond: number, savedMs: number): number {
+  take(perSecond: number, burstMs: number): number {
     if (perSecond >= unbounded) return 0;
     const nowUs = Math.round(this.nowMs() * usPerMs);
     // The rate is at least one per second, even if it is configured as zero.
     const turnUs = BigInt(Math.round((1000 * usPerMs) / Math.max(perSecond, 1)));
-    const earliestUs = BigInt(nowUs - savedMs * usPerMs);
+    const earliestUs = BigInt(nowUs - burstMs * usPerMs);
     for (let known = Atomics.load(this.next, 0); ; ) {
       const turn = known > earliestUs ? known : earliestUs;
       const waitMs = Math.max(0, (Number(turn) - nowUs) / usPerMs);

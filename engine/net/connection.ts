@@ -332,7 +332,7 @@ export class Connection implements TransportEvents {
     const size = buffer.frameSize();
     const { requestMaxBytes, saslMaxReceiveBytes } = this.settings;
     if (size < 0 || size > (this.isAuthenticating ? saslMaxReceiveBytes : requestMaxBytes)) {
-      this.refuseSize(size);
+      this.rejectFrameSize(size);
       return false;
     }
     if (buffer.available < 4 + size) return false;
@@ -355,7 +355,7 @@ export class Connection implements TransportEvents {
     return true;
   }
 
-  private refuseSize(size: number): void {
+  private rejectFrameSize(size: number): void {
     const { requestMaxBytes, saslMaxReceiveBytes } = this.settings;
     const sender = likelySender(size);
     const limit = this.isAuthenticating

@@ -19,7 +19,7 @@ export class IngressBuffer {
   private receivesIntoBlock = false;
   /** The socket has been given `block` for its next read. */
   private isAwaited = false;
-  private earnedBytes: number = limits.firstChunkBytes;
+  private nextChunkBytes: number = limits.firstChunkBytes;
   private largestFrameBytes = 0;
   /** The number of frames consumed. */
   frameCount = 0;
@@ -59,7 +59,7 @@ export class IngressBuffer {
 
   private hasBlock(): boolean {
     if (this.block !== undefined) return true;
-    const next = IngressBlock.inArena(this.memory, this.earnedBytes);
+    const next = IngressBlock.inArena(this.memory, this.nextChunkBytes);
     this.receivesIntoBlock = next !== undefined;
     if (next === undefined) return false;
     this.block = next;
@@ -135,9 +135,9 @@ export class IngressBuffer {
     const little = memory.landingBytes / 4;
     if (length < little && this.available < little) return true;
     if (this.available + this.memory.landingBytes <= this.block!.size && length < memory.landingBytes) return true;
-    this.growChunkSize(this.earnedBytes * 4);
+    this.growChunkSize(this.nextChunkBytes * 4);
     const { largestChunkBytes } = memory;
-    const wanted = Math.max(Math.min(this.earnedBytes, largestChunkBytes), this.available * 2);
+    const wanted = Math.max(Math.min(this.nextChunkBytes, largestChunkBytes), this.available * 2);
     // The frame stays in the arena if a chunk can hold it plus another read; otherwise it moves to the heap.
     const fits = this.available + limits.smallestLandingBytes <= largestChunkBytes;
     this.receivesIntoBlock = this.moveTo(fits ? Math.min(wanted, largestChunkBytes) : wanted, false);
@@ -182,10 +182,10 @@ export class IngressBuffer {
   private growChunkSize(bytes: number): void {
     const frames = this.largestFrameBytes >= limits.largeFrameBytes ? 1 : limits.framesPerChunk;
     const useful = Math.max(this.largestFrameBytes * frames, limits.firstChunkBytes);
-    this.earnedBytes = Math.max(this.earnedBytes, Math.min(bytes, useful, limits.earnedChunkBytes));
+    this.nextChunkBytes = Math.max(this.nextChunkBytes, Math.min(bytes, useful, limits.earnedChunkBytes));
   }
 
-  private onHeap(minBytes: number, force: boolean): IngressBlock | undefined {
+  private allocateOnHeap(minBytes: number, force: boolean): IngressBlock | undefined {
     const { memory, available } = this;
     if (force) {
       // Double the size, or a trickling peer would cause a full copy on every read.
@@ -201,7 +201,7 @@ export class IngressBuffer {
   /** Moves the remaining bytes to a block of at least `minBytes`. False: there is no memory for it. */
   private moveTo(minBytes: number, force: boolean): boolean {
     const { memory } = this;
-    const next = IngressBlock.inArena(memory, minBytes) ?? this.onHeap(minBytes, force);
+    const next = IngressBlock.inArena(memory, minBytes) ?? this.allocateOnHeap(minBytes, force);
     if (next === undefined) return false;
     const left = this.available;
     const old = this.block;

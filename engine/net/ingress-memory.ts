@@ -47,7 +47,7 @@ export class IngressBlock {
   readonly chunk: number;
   readonly start: number;
   readonly end: number;
-  private heapHolds = 1;
+  private heapRefCount = 1;
 
   private constructor(memory: IngressMemory, bytes: Uint8Array, chunk: number, start: number, end: number) {
     this.memory = memory;
@@ -101,7 +101,7 @@ export class IngressBlock {
   }
 
   hold(): void {
-    if (this.chunk === -1) this.heapHolds += 1;
+    if (this.chunk === -1) this.heapRefCount += 1;
     else this.memory.hold(this.chunk);
   }
 
@@ -110,11 +110,11 @@ export class IngressBlock {
       this.memory.release(this.chunk);
       return;
     }
-    this.heapHolds -= 1;
-    if (this.heapHolds === 0 && this.grantedBytes > 0) this.memory.unreserveHeap(this.grantedBytes);
+    this.heapRefCount -= 1;
+    if (this.heapRefCount === 0 && this.grantedBytes > 0) this.memory.unreserveHeap(this.grantedBytes);
   }
 
   isExclusive(): boolean {
-    return this.chunk === -1 ? this.heapHolds === 1 : this.memory.isExclusive(this.chunk);
+    return this.chunk === -1 ? this.heapRefCount === 1 : this.memory.isExclusive(this.chunk);
   }
 }

@@ -45,7 +45,7 @@ export class FrameAssembler {
       }
       const part = bytes.subarray(at, at + this.#size - this.#heldBytes);
       at += part.length;
-      this.#makeRoom(part.length);
+      this.#ensureCapacity(part.length);
       this.#held.set(part, this.#heldBytes);
       this.landed(part.length);
     }
@@ -58,7 +58,7 @@ export class FrameAssembler {
    */
   receiveBuffer(minBytes: number): Uint8Array | null {
     if (this.#sizeRead < sizeBytes || this.#size - this.#heldBytes < minBytes) return null;
-    this.#makeRoom(minBytes);
+    this.#ensureCapacity(minBytes);
     return this.#held.subarray(this.#heldBytes, this.#size);
   }
 
@@ -67,7 +67,7 @@ export class FrameAssembler {
     if (this.#heldBytes === this.#size) this.#complete();
   }
 
-  #makeRoom(bytes: number): void {
+  #ensureCapacity(bytes: number): void {
     const needed = this.#heldBytes + bytes;
     if (needed <= this.#held.length) return;
     const grown = new Uint8Array(Math.min(this.#size, Math.max(needed, 2 * this.#held.length, this.#lastFrameBytes)));

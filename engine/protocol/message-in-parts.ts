@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { encodeResponse } from './encode-response.ts';
 import { emptyBytes } from './types.ts';
-import { type ListLeftOut, Writer } from './writer.ts';
+import { type DeferredList, Writer } from './writer.ts';
 
 /** Yields a list's elements in parts, and returns the last part. A part is not retained once the next is requested. */
 export type Parts<T> = Iterator<readonly T[], readonly T[], undefined>;
@@ -27,32 +27,32 @@ export function* inParts<T>(
 
 /** Tracks the lists, at any depth of a message, that are too long to build at once. */
 export class ListsInParts {
-  private rests: Map<readonly unknown[], Parts<unknown>> | undefined;
+  private remainders: Map<readonly unknown[], Parts<unknown>> | undefined;
 
   /** Returns the first part, which is the placeholder for the whole list in the message. */
   of<T>(parts: Parts<T>): readonly T[] {
     const { done, value } = parts.next();
     if (done !== true) {
-      this.rests ??= new Map();
-      this.rests.set(value, parts);
+      this.remainders ??= new Map();
+      this.remainders.set(value, parts);
     }
     return value;
   }
 
   /** Whether the message is complete as it is: each list had one part. */
-  get areWhole(): boolean {
-    return this.rests === undefined || this.rests.size === 0;
+  get areComplete(): boolean {
+    return this.remainders === undefined || this.remainders.size === 0;
   }
 
   has(first: readonly unknown[]): boolean {
-    return this.rests?.has(first) === true;
+    return this.remainders?.has(first) === true;
   }
 
   /** Returns the remaining parts of a list. */
   takeRest(first: readonly unknown[]): Parts<unknown> {
-    const rest = this.rests?.get(first);
+    const rest = this.remainders?.get(first);
     assert(rest !== undefined, 'a list has one rest');
-    this.rests?.delete(first);
+    this.remainders?.delete(first);
     return rest;
   }
 }
@@ -65,14 +65,14 @@ interface Encoder<T> {
 export class MessageInParts {
   private readonly lists: ListsInParts;
   /** Called with the message, and then with each further part as it is built. */
-  private readonly made: (part: object) => void;
+  private readonly onPart: (part: object) => void;
   private readonly writer = new Writer();
   private readonly segments: Uint8Array[] = [];
 
   constructor(lists: ListsInParts, made: (part: object) => void) {
     this.lists = lists;
-    this.made = made;
-    this.writer.leaveOut(lists);
+    this.onPart = made;
+    this.writer.deferLists(lists);
   }
 
   /** Yields after each part; returns the segments, the first of which begins with `headerBytes` for a header. */
@@ -82,12 +82,12 @@ export class MessageInParts {
     version: number,
     headerBytes: number,
   ): Generator<undefined, readonly Uint8Array[], undefined> {
-    this.made(message as object);
+    this.onPart(message as object);
     yield* this.write((writer) => {
       writer.skip(headerBytes);
       codec.encode(writer, message, version);
     });
-    assert(this.lists.areWhole, 'a list in parts was not written');
+    assert(this.lists.areComplete, 'a list in parts was not written');
     return this.segments;
   }
 
@@ -95,7 +95,7 @@ export class MessageInParts {
   private *write(encode: (writer: Writer) => void): Generator<undefined, void, undefined> {
     const { writer, segments } = this;
     encode(writer.reset());
-    const leftOut = writer.takeLeftOut();
+    const leftOut = writer.takeDeferred();
     // Copy the segments, because the writer's buffer is reused.
     const written = writer.segments().map((segment) => segment.slice());
     let from = 0;
@@ -107,7 +107,7 @@ export class MessageInParts {
     segments.push(...written.slice(from));
   }
 
-  private *writeList(list: ListLeftOut): Generator<undefined, void, undefined> {
+  private *writeList(list: DeferredList): Generator<undefined, void, undefined> {
     const { version, compact, write } = list;
     const elements: Encoder<readonly unknown[]> = {
       encode: (writer, part) => {
@@ -127,7 +127,7 @@ export class MessageInParts {
       const next = rest.next();
       isLast = next.done === true;
       part = next.value;
-      this.made(part);
+      this.onPart(part);
     }
     const counted = new Writer(new Uint8Array(maxCountBytes));
     counted.count(count, compact);

@@ -153,7 +153,7 @@ export class Reader {
   }
 
   string(compact: boolean): string {
-    return this.#text(this.#presentLength(compact ? this.uvarint() - 1 : this.int16()));
+    return this.#text(this.#nonNullLength(compact ? this.uvarint() - 1 : this.int16()));
   }
 
   nullableString(compact: boolean): string | null {
@@ -162,7 +162,7 @@ export class Reader {
   }
 
   bytes(compact: boolean): Uint8Array {
-    return this.#slice(this.#presentLength(compact ? this.uvarint() - 1 : this.int32()));
+    return this.#slice(this.#nonNullLength(compact ? this.uvarint() - 1 : this.int32()));
   }
 
   /** Everything up to the end. */
@@ -178,7 +178,7 @@ export class Reader {
   /** Skips a string and returns its length in bytes: it ends at `position`. -1 is null, allowed where `nullable`. */
   skipString(compact: boolean, nullable: boolean): number {
     const length = compact ? this.uvarint() - 1 : this.int16();
-    if (length < 0) return nullable ? -1 : this.#presentLength(length);
+    if (length < 0) return nullable ? -1 : this.#nonNullLength(length);
     if (length > maxStringBytes) this.#fail('bad-length', `a string of ${length} bytes`);
     this.#take(length);
     return length;
@@ -222,7 +222,7 @@ export class Reader {
   }
 
   list<T>(read: (reader: Reader, version: number) => T, version: number, compact: boolean, minBytes: number): T[] {
-    return this.#elements(read, version, this.#presentCount(this.count(compact, minBytes)));
+    return this.#elements(read, version, this.#nonNullCount(this.count(compact, minBytes)));
   }
 
   nullableList<T>(
@@ -288,12 +288,12 @@ export class Reader {
     return list;
   }
 
-  #presentLength(length: number): number {
+  #nonNullLength(length: number): number {
     if (length < 0) this.#fail('unexpected-null', 'a null where none is allowed');
     return length;
   }
 
-  #presentCount(count: number): number {
+  #nonNullCount(count: number): number {
     if (count < 0) this.#fail('unexpected-null', 'a null array where none is allowed');
     return count;
   }

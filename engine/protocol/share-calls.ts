@@ -16,7 +16,7 @@ export interface Acknowledgement {
 }
 
 /** Records that are locked for a member. */
-export interface Acquired {
+export interface AcquiredRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
@@ -42,7 +42,7 @@ export interface RankedShareItem extends ShareItem {
   readonly rank: number;
 }
 
-interface OfMember<Item> {
+interface MemberRequest<Item> {
   readonly kind: 'share';
   readonly groupId: string;
   readonly memberId: string;
@@ -65,7 +65,7 @@ export interface ShareFetchParams {
 }
 
 /** The response has a `ShareDelivery` for each item that has records or an error. */
-export interface SharePartitionFetch extends Omit<OfMember<never>, 'items'> {
+export interface SharePartitionFetch extends Omit<MemberRequest<never>, 'items'> {
   readonly step: 'fetch';
   /** Identifies the member's partition list. */
   readonly routesId: number;
@@ -80,7 +80,7 @@ export interface ShareDelivery extends ShareOutcome {
   /** The index of the item in the request. */
   readonly index: number;
   readonly records: Uint8Array;
-  readonly acquired: readonly Acquired[];
+  readonly acquired: readonly AcquiredRange[];
 }
 
 /** Unless noted, the response has a `ShareOutcome` for each item. */
@@ -88,12 +88,12 @@ export type SharePartitionRequest =
   | SharePartitionFetch
   /** Completes a fetch at once. Cancelling its request would lose a response in flight, with its locks. */
   | { readonly kind: 'share'; readonly step: 'stop'; readonly fetchId: number }
-  | (OfMember<ShareItem & { readonly batches: readonly Acknowledgement[] }> & { readonly step: 'acknowledge' })
+  | (MemberRequest<ShareItem & { readonly batches: readonly Acknowledgement[] }> & { readonly step: 'acknowledge' })
   /** The member never got these records. */
-  | (OfMember<ShareItem & { readonly acquired: readonly Acquired[] }> & { readonly step: 'giveBack' })
+  | (MemberRequest<ShareItem & { readonly acquired: readonly AcquiredRange[] }> & { readonly step: 'giveBack' })
   /** The member's session has ended. */
-  | (OfMember<ShareItem> & { readonly step: 'leave' })
-  | (OfMember<ShareItem> & { readonly step: 'progress' })
+  | (MemberRequest<ShareItem> & { readonly step: 'leave' })
+  | (MemberRequest<ShareItem> & { readonly step: 'progress' })
   /** The member opens a session on another shard. The response is the number of sessions that stay on this one. */
   | { readonly kind: 'share'; readonly step: 'opened'; readonly groupId: string; readonly memberId: string };
 
@@ -110,7 +110,7 @@ export interface ShareResponses {
   readonly opened: number;
 }
 
-export function acquiredCount(acquired: readonly Acquired[]): number {
+export function acquiredCount(acquired: readonly AcquiredRange[]): number {
   let count = 0;
   for (const { firstOffset, lastOffset } of acquired) count += lastOffset - firstOffset + 1;
   return count;

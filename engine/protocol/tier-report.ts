@@ -46,13 +46,13 @@ export const tierGauges = [
 ] as const;
 export type TierGauge = (typeof tierGauges)[number];
 
-export type TierFigures = Record<TierCounter | TierGauge, number>;
+export type TierMetrics = Record<TierCounter | TierGauge, number>;
 
 export interface TierReport {
   readonly problems: readonly TierProblem[];
   /** Includes the counts of removed topics. */
-  readonly total: TierFigures;
-  readonly topics: readonly (readonly [topic: string, figures: TierFigures])[];
+  readonly total: TierMetrics;
+  readonly topics: readonly (readonly [topic: string, figures: TierMetrics])[];
   /** How long uploads have waited for their quota. */
   readonly copyThrottledMs: number;
 }
@@ -65,7 +65,7 @@ export interface TierStatus {
   readonly layout: 'aiven' | 'local';
   /** The list of tiered segments is loaded. That begins when the cluster has its first tiered topic. */
   readonly isLoaded: boolean;
-  readonly total: TierFigures;
+  readonly total: TierMetrics;
   readonly problems: readonly TierProblem[];
   /** Tiered bytes of the partitions that the broker leads, for topics that have some. Absent in release f2bcebd7. */
   readonly topics?: readonly TieredSize[];
@@ -79,9 +79,9 @@ export interface TieredSize {
 /** The response to DescribeTierStatus. It is `silent` if the remote thread does not respond. */
 export type TierStatusResponse = TierStatus | 'silent';
 
-const figuresShape = shape.fields<TierFigures>({
+const figuresShape = shape.fields<TierMetrics>({
   ...(Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.number])) as Record<
-    keyof TierFigures,
+    keyof TierMetrics,
     shape.Shape<number>
   >),
   // Release f2bcebd7 does not send it.

@@ -22,7 +22,7 @@ export interface TopicIndexes {
 }
 
 /** The producer identity in a request. */
-interface OfProducer {
+interface ProducerIdentity {
   readonly transactionalId: string;
   readonly producerId: bigint;
   readonly epoch: number;
@@ -39,21 +39,21 @@ export type TransactionCall =
       /** An unused producer id; null in the first call, which may need none. */
       readonly freshProducerId: bigint | null;
     }
-  | (OfProducer & {
+  | (ProducerIdentity & {
       readonly api: 'addPartitions';
       readonly topics: readonly TopicIndexes[];
       readonly clientVersion: number;
     })
   /** Whether partitions are part of the open transaction: one code for each, in their order. */
-  | (OfProducer & { readonly api: 'verifyPartitions'; readonly topics: readonly TopicIndexes[] })
-  | (OfProducer & {
+  | (ProducerIdentity & { readonly api: 'verifyPartitions'; readonly topics: readonly TopicIndexes[] })
+  | (ProducerIdentity & {
       readonly api: 'endTransaction';
       readonly isCommit: boolean;
       readonly clientVersion: number;
       readonly freshProducerId: bigint | null;
     })
   /** Every partition of a transaction has its marker. */
-  | (OfProducer & { readonly api: 'markersWritten' })
+  | (ProducerIdentity & { readonly api: 'markersWritten' })
   | { readonly api: 'describeTransactions'; readonly transactionalIds: readonly string[] }
   | {
       readonly api: 'listTransactions';
@@ -90,7 +90,7 @@ export interface TransactionReplies {
 export type TransactionReply = TransactionReplies[TransactionApi];
 
 /** The markers that end a transaction in all of its partitions. */
-export interface TransactionMarkers extends OfProducer {
+export interface TransactionMarkers extends ProducerIdentity {
   readonly isCommit: boolean;
   readonly topics: readonly TopicIndexes[];
   /** The transaction's version, as sent in `WriteTxnMarkers` from version 2 (KIP-1228). */

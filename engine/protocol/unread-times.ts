@@ -6,7 +6,7 @@ export interface ReadPosition {
 }
 
 /** The leader's information about the records after a position. */
-export interface Unread {
+export interface UnreadInfo {
   /** The high watermark. */
   readonly endOffset: number;
   /** The time of the first unread record, or one of `unreadTime`. */

@@ -31,7 +31,7 @@ const maxRepeatedBytes = 255;
  * Like `decodeUtf8`, for texts that come with every request, such as client IDs and topic names. Returning the same
  * string again saves building it, and hashing it for each map in which it is looked up.
  */
-export function decodeRepeated(bytes: Uint8Array, start: number, end: number): string {
+export function decodeInterned(bytes: Uint8Array, start: number, end: number): string {
   if (end - start > maxRepeatedBytes) return decodeUtf8(bytes, start, end);
   let slot = 0;
   for (let i = start; i < end; i++) slot = (slot * 31 + bytes[i]) & (recentTexts.length - 1);
@@ -118,7 +118,7 @@ export function utf8Bytes(text: string): number {
     if (unit < 0x80) continue;
     if (unit < 0x800) bytes++;
     else if (unit < 0xd800 || unit > 0xdfff) bytes += 2;
-    else if (isPair(text, i)) {
+    else if (isSurrogatePair(text, i)) {
       bytes += 2;
       i++;
     }
@@ -144,7 +144,7 @@ export function encodeUtf8(text: string, into: Uint8Array, at: number): number {
       into[at++] = 0xe0 | (code >> 12);
       into[at++] = 0x80 | ((code >> 6) & 0x3f);
       into[at++] = 0x80 | (code & 0x3f);
-    } else if (isPair(text, i)) {
+    } else if (isSurrogatePair(text, i)) {
       code = 0x10000 + ((code - 0xd800) << 10) + (text.charCodeAt(++i) - 0xdc00);
       into[at++] = 0xf0 | (code >> 18);
       into[at++] = 0x80 | ((code >> 12) & 0x3f);
@@ -157,7 +157,7 @@ export function encodeUtf8(text: string, into: Uint8Array, at: number): number {
   return at;
 }
 
-function isPair(text: string, at: number): boolean {
+function isSurrogatePair(text: string, at: number): boolean {
   const high = text.charCodeAt(at);
   const low = at + 1 < text.length ? text.charCodeAt(at + 1) : 0;
   return high >= 0xd800 && high <= 0xdbff && low >= 0xdc00 && low <= 0xdfff;

@@ -20,7 +20,7 @@ export interface TaggedFieldInParts extends UnknownTaggedField {
 }
 
 /** A deferred list, with its position and its element encoder. */
-export interface ListLeftOut {
+export interface DeferredList {
   readonly first: readonly unknown[];
   /** The number of segments before the list. */
   readonly at: number;
@@ -44,8 +44,8 @@ export class Writer {
   #at = 0;
   #done: Uint8Array[] = [];
   #doneBytes = 0;
-  #toLeaveOut: { has(list: readonly unknown[]): boolean } | undefined;
-  #leftOut: ListLeftOut[] = [];
+  #toDefer: { has(list: readonly unknown[]): boolean } | undefined;
+  #deferred: DeferredList[] = [];
 
   /** `memory` is the initial buffer. The Writer allocates more if that is too small. */
   constructor(memory: Uint8Array = new Uint8Array(initialBytes)) {
@@ -79,15 +79,15 @@ export class Writer {
     return this;
   }
 
-  /** Skips these lists, including their lengths, from now on. `takeLeftOut` returns their positions. */
-  leaveOut(lists: { has(list: readonly unknown[]): boolean }): void {
-    this.#toLeaveOut = lists;
+  /** Skips these lists, including their lengths, from now on. `takeDeferred` returns their positions. */
+  deferLists(lists: { has(list: readonly unknown[]): boolean }): void {
+    this.#toDefer = lists;
   }
 
   /** Returns the lists skipped since the last call, in order. */
-  takeLeftOut(): readonly ListLeftOut[] {
-    const leftOut = this.#leftOut;
-    this.#leftOut = [];
+  takeDeferred(): readonly DeferredList[] {
+    const leftOut = this.#deferred;
+    this.#deferred = [];
     return leftOut;
   }
 
@@ -320,9 +320,9 @@ export class Writer {
     version: number,
     compact: boolean,
   ): void {
-    if (this.#toLeaveOut !== undefined && list !== null && this.#toLeaveOut.has(list)) {
+    if (this.#toDefer !== undefined && list !== null && this.#toDefer.has(list)) {
       const at = this.interrupt();
-      this.#leftOut.push({ first: list, at, write: write as ListLeftOut['write'], version, compact });
+      this.#deferred.push({ first: list, at, write: write as DeferredList['write'], version, compact });
       return;
     }
     this.count(list === null ? -1 : list.length, compact);

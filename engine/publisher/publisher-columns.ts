@@ -1,7 +1,7 @@
 import type { NodeId, Offset, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
-import { MetadataNeeds } from '../metadata/columns/metadata-needs.ts';
 import { forEachRow } from '../metadata/columns/partition-rows.ts';
 import { topicNameHashOfString } from '../metadata/columns/placement.ts';
+import { RequiredCapacity } from '../metadata/columns/required-capacity.ts';
 import type { SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
@@ -49,15 +49,15 @@ export class ColumnPublisher {
   }
 
   /** The memory that `create` will need. */
-  needsOfTopics(topics: readonly TopicState[]): MetadataNeeds {
-    const needs = new MetadataNeeds();
+  capacityForTopics(topics: readonly TopicState[]): RequiredCapacity {
+    const needs = new RequiredCapacity();
     for (const topic of topics) this.#addTopic(needs, topic);
     return needs;
   }
 
   /** The memory that `write` will need. */
-  needsOf(changes: ImageChanges): MetadataNeeds {
-    const needs = this.needsOfTopics([...changes.createdTopics.values()]);
+  capacityFor(changes: ImageChanges): RequiredCapacity {
+    const needs = this.capacityForTopics([...changes.createdTopics.values()]);
     for (const [id, indexes] of changes.changedPartitions) {
       const topic = this.#image.committed.topics.get(id);
       const block = this.#image.committed.partitions(id);
@@ -80,7 +80,7 @@ export class ColumnPublisher {
   }
 
   /** Writes topics with their current state. Returns, by shard, the rows of partitions with a replica on this node. */
-  create(topics: Iterable<TopicState>, shards: readonly ShardRows[] = this.#noRows()): readonly ShardRows[] {
+  create(topics: Iterable<TopicState>, shards: readonly ShardRows[] = this.#emptyRows()): readonly ShardRows[] {
     // A topic may have been deleted since. When its deletion is published, there is nothing left to remove.
     for (const topic of topics) if (this.#image.committed.topics.has(topic.id)) this.#create(topic, shards);
     return shards;
@@ -88,17 +88,17 @@ export class ColumnPublisher {
 
   /** The rows of all partitions with a replica on this node, by shard. */
   allRows(): readonly ShardRows[] {
-    const shards = this.#noRows();
+    const shards = this.#emptyRows();
     for (const [id, row] of this.#rows) {
       const topic = this.#image.committed.topics.get(id);
       const block = this.#image.committed.partitions(id);
-      if (topic !== undefined && block !== undefined) this.#note(topic, row, 0, block, shards);
+      if (topic !== undefined && block !== undefined) this.#addToShardRows(topic, row, 0, block, shards);
     }
     return shards;
   }
 
   write(changes: ImageChanges): WrittenRows {
-    const shards = this.#noRows();
+    const shards = this.#emptyRows();
     const topicConfigs: TopicRow[] = [];
     // Removals come first, so that a lookup finds a new topic and not its predecessor of the same name.
     for (const { topic } of changes.removedTopics.values()) this.#remove(topic, changes.imageOffset, shards);
@@ -114,7 +114,7 @@ export class ColumnPublisher {
     return { shards, topicConfigs };
   }
 
-  #addTopic(needs: MetadataNeeds, topic: TopicState): void {
+  #addTopic(needs: RequiredCapacity, topic: TopicState): void {
     needs.addTopic(this.#rowState(topic), this.#image.committed.partitions(topic.id)?.states() ?? []);
   }
 
@@ -127,7 +127,7 @@ export class ColumnPublisher {
     if (this.#rows.has(topic.id)) return;
     const row = this.#shared.createTopic(this.#rowState(topic), block?.states() ?? []);
     this.#rows.set(topic.id, row);
-    if (block !== undefined) this.#note(topic, row, 0, block, shards);
+    if (block !== undefined) this.#addToShardRows(topic, row, 0, block, shards);
   }
 
   #remove(topic: TopicState, offset: Offset, shards: readonly ShardRows[]): void {
@@ -157,7 +157,7 @@ export class ColumnPublisher {
     }
     if (block.count <= known) return;
     this.#shared.addPartitions(row, block.states(known), offset);
-    this.#note(topic, row, known, block, shards);
+    this.#addToShardRows(topic, row, known, block, shards);
   }
 
   #update(
@@ -185,7 +185,7 @@ export class ColumnPublisher {
   }
 
   /** Notes the rows of the topic's partitions from `first` on. */
-  #note(
+  #addToShardRows(
     topic: TopicState,
     topicRow: TopicRow,
     first: number,
@@ -210,7 +210,7 @@ export class ColumnPublisher {
     return this.#shared.placement.shardOf(topicNameHashOfString(topicName), partition);
   }
 
-  #noRows(): ShardRows[] {
+  #emptyRows(): ShardRows[] {
     return Array.from({ length: this.#shardCount() }, () => ({ lead: [], altered: [], follow: [], remove: [] }));
   }
 }

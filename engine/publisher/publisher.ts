@@ -53,7 +53,7 @@ export class Publisher {
   #sentKraftVersion = -1;
   #sentOffset: Offset = -1;
   /** The shards have a full delta, but perhaps not all partitions yet. */
-  #isBegun = false;
+  #hasStarted = false;
   #publishedOffset: Offset = -1;
 
   constructor(options: PublisherOptions) {
@@ -82,7 +82,7 @@ export class Publisher {
     this.#jobs.push({ kind: 'changes', changes });
     let partitions = 0;
     for (const indexes of changes.changedPartitions.values()) partitions += indexes.size;
-    if (partitions > partitionsAtOnce && !this.#isHeld) this.#rest();
+    if (partitions > partitionsAtOnce && !this.#isHeld) this.#yieldTurn();
     this.#pump();
   }
 
@@ -133,7 +133,7 @@ export class Publisher {
     assert(shard <= this.#acknowledged.length, 'publisher: shards are added in order');
     this.#acknowledged[shard] = -1;
     this.#segmentsAwaited.delete(shard);
-    if (this.#isBegun) {
+    if (this.#hasStarted) {
       this.#send(shard, fullDeltas(this.#parts(), this.#columns.allRows(), this.#sentOffset)[shard]);
     }
     this.#pump();
@@ -146,17 +146,17 @@ export class Publisher {
       if (job.kind === 'changes' && !this.#mayPublish(job.changes)) return;
       // Computed again after every wait: the image may have changed, and the current one is written.
       const needs =
-        job.kind === 'all' ? this.#columns.needsOfTopics(job.whole.next()) : this.#columns.needsOf(job.changes);
+        job.kind === 'all' ? this.#columns.capacityForTopics(job.whole.next()) : this.#columns.capacityFor(job.changes);
       if (this.#sendSegments(this.#options.shared.reserve(needs))) return;
       const deltas = job.kind === 'all' ? this.#publishPart(job.whole) : this.#publishChanges(job.changes);
       if (job.kind === 'changes' || job.whole.isDone) this.#jobs.shift();
-      else this.#rest();
+      else this.#yieldTurn();
       for (const [shard, delta] of deltas.entries()) this.#send(shard, delta);
     }
   }
 
   /** Lets other work of the thread run first. */
-  #rest(): void {
+  #yieldTurn(): void {
     const { defer } = this.#options;
     if (defer === undefined) return;
     this.#isHeld = true;
@@ -180,8 +180,8 @@ export class Publisher {
     const rows = this.#columns.create(whole.next());
     whole.advance();
     if (whole.isDone) this.#sentOffset = whole.offset;
-    if (this.#isBegun) return furtherDeltas(this.#options.image.committed, rows, this.#sentOffset);
-    this.#isBegun = true;
+    if (this.#hasStarted) return furtherDeltas(this.#options.image.committed, rows, this.#sentOffset);
+    this.#hasStarted = true;
     return fullDeltas(this.#parts(), rows, this.#sentOffset);
   }
 

@@ -49,20 +49,20 @@ export function bootstrapFeatureRecord({ name, level }: FeatureLevel): MetadataR
   return { apiKey: featureLevelRecordKey, version: 0, message: { name, featureLevel: level } };
 }
 
-export interface CheckpointWriting {
+export interface CheckpointContext {
   readonly checksum: Checksum;
   readonly codec: MetadataRecordCodec;
   readonly nowMs: TimestampMs;
 }
 
-export function encodeBootstrapCheckpoint(records: readonly MetadataRecord[], writing: CheckpointWriting): Uint8Array {
+export function encodeBootstrapCheckpoint(records: readonly MetadataRecord[], writing: CheckpointContext): Uint8Array {
   return encodeCheckpoint([{ kind: 'snapshot-header', lastContainedLogTimestampMs: 0 }], records, writing);
 }
 
 function encodeCheckpoint(
   head: readonly (ControlRecord | SnapshotControlRecord)[],
   records: readonly MetadataRecord[],
-  { checksum, codec, nowMs }: CheckpointWriting,
+  { checksum, codec, nowMs }: CheckpointContext,
 ): Uint8Array {
   const place = (baseOffset: number) => ({ baseOffset, epoch: 0, timestampMs: nowMs });
   const open = new MetadataBatchWriter(checksum, codec).open(place(head.length));
@@ -75,7 +75,7 @@ function encodeCheckpoint(
 }
 
 /** The quorum as the first snapshot of the metadata log describes it. */
-export interface FirstQuorum {
+export interface InitialQuorum {
   readonly kraftVersion: number;
   /** Empty if the voters are configured, or not known to this node. */
   readonly voters: readonly Voter[];
@@ -83,9 +83,9 @@ export interface FirstQuorum {
 
 /** The first snapshot (0-0), with a cluster's initial quorum and bootstrap records. */
 export function encodeFirstSnapshot(
-  { kraftVersion, voters }: FirstQuorum,
+  { kraftVersion, voters }: InitialQuorum,
   records: readonly MetadataRecord[],
-  writing: CheckpointWriting,
+  writing: CheckpointContext,
 ): Uint8Array {
   const head: (ControlRecord | SnapshotControlRecord)[] = [
     { kind: 'snapshot-header', lastContainedLogTimestampMs: writing.nowMs },

@@ -23,7 +23,7 @@ import {
   encodeBootstrapCheckpoint,
   encodeFirstSnapshot,
   type FeatureLevel,
-  type FirstQuorum,
+  type InitialQuorum,
 } from './bootstrap-checkpoint.ts';
 import {
   decodeMetaProperties,
@@ -120,7 +120,7 @@ export interface DirectoryFormat {
   /** SCRAM credentials of the initial users. */
   readonly users?: readonly MetadataRecord[];
   /** The quorum with which the cluster begins, for a controller's metadata directory; null for others. */
-  readonly quorum: FirstQuorum | null;
+  readonly quorum: InitialQuorum | null;
 }
 
 /**
@@ -165,7 +165,7 @@ export async function formatStorage(
   const metadataDirectoryId = directoryIds.get(metadata.root)!;
   for (const disk of [metadata, ...directories.disks.filter((each) => each !== metadata)]) {
     const directoryId = directoryIds.get(disk.root)!;
-    const voters = firstVoters(quorum, nodeId, directoryId);
+    const voters = initialVoters(quorum, nodeId, directoryId);
     const first = disk === metadata ? { kraftVersion: voters.length > 0 ? 1 : 0, voters } : null;
     await formatDirectory(disk, { clusterId, nodeId, directoryId, features, quorum: first }, environment);
   }
@@ -177,7 +177,7 @@ export function ownVoter(voters: readonly Voter[], nodeId: NodeId): Voter | unde
 }
 
 /** The voters of the first snapshot; `directoryId` is that of this node's metadata directory. */
-export function firstVoters(quorum: QuorumFormat, nodeId: NodeId, directoryId: DirectoryId): readonly Voter[] {
+export function initialVoters(quorum: QuorumFormat, nodeId: NodeId, directoryId: DirectoryId): readonly Voter[] {
   switch (quorum.kind) {
     case 'standalone':
       return [{ id: nodeId, directoryId, endpoints: quorum.endpoints, minKraftVersion: 0, maxKraftVersion: 1 }];
@@ -212,7 +212,7 @@ export async function loadStorage(
     if (properties !== null) found.set(disk, properties);
   }
   const clusterId = verified(directories, found, nodeId);
-  await refuseMisplacedLogs(directories);
+  await rejectMisplacedLogs(directories);
   // A killed process may have created files or log directories without syncing their parent. Anything written there
   // from now on could be lost with the directory entry.
   for (const disk of directories.disks) await promised<void>((done) => disk.syncDirectory('.', done));
@@ -277,7 +277,7 @@ function verified({ metadata }: LogDirectories, found: ReadonlyMap<Disk, MetaPro
   return clusterId;
 }
 
-async function refuseMisplacedLogs({ disks, metadata }: LogDirectories): Promise<void> {
+async function rejectMisplacedLogs({ disks, metadata }: LogDirectories): Promise<void> {
   for (const disk of disks) {
     if (disk === metadata) continue;
     if ((await promised<number>((done) => disk.size(metadataLogDirectory, done))) >= 0) {

@@ -43,7 +43,7 @@ export function encodeMetaProperties(properties: MetaProperties, nowMs: Timestam
 
 /** Reads version 1 and ignores unknown keys. Throws MetaPropertiesError. */
 export function decodeMetaProperties(bytes: Uint8Array): MetaProperties {
-  const intact = beforeFlip(bytes);
+  const intact = correctBitFlip(bytes);
   if (intact === null) return parse(bytes);
   const { clusterId, directoryId } = intact;
   const lines = `version=1, cluster.id=${clusterId}, directory.id=${directoryId} and this node's node.id`;
@@ -58,7 +58,7 @@ function checksumOf({ clusterId, directoryId }: MetaProperties): number {
 }
 
 /** Operators edit this file, so a wrong checksum means corruption only if one flipped bit explains it. */
-function beforeFlip(stored: Uint8Array): MetaProperties | null {
+function correctBitFlip(stored: Uint8Array): MetaProperties | null {
   const checksum = /^.checksum (\d+)/s.exec(decodeUtf8(stored, 0, stored.length))?.[1];
   if (checksum === undefined || stored.length > maxWrittenBytes) return null;
   const bytes = Uint8Array.from(stored);

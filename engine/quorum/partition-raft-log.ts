@@ -101,7 +101,7 @@ class PartitionRaftLog implements RaftLog {
     if (this.#isTruncating) {
       this.#projectedEnd = { offset: batchNextOffset(bytes, 0), epoch: batchPartitionLeaderEpoch(bytes, 0) };
     }
-    this.#inTurn(() => {
+    this.#enqueue(() => {
       // After a failed truncation the log end offset is unchanged, so the batch's offsets would not match it.
       if (this.#failure !== null) return;
       this.#log.stage(bytes, 0, bytes.length);
@@ -112,7 +112,7 @@ class PartitionRaftLog implements RaftLog {
   }
 
   flush(done: RaftLogDone): void {
-    this.#inTurn(() =>
+    this.#enqueue(() =>
       this.#log.submit((error) => {
         if (error !== null || this.#failure !== null) done(error ?? this.#failure);
         else this.#log.flush(done);
@@ -122,7 +122,7 @@ class PartitionRaftLog implements RaftLog {
 
   read(from: Offset, upTo: Offset, maxBytes: number, done: BytesDone): void {
     // Staged batches cannot be read before they are written, so the read waits for the write.
-    this.#inTurn(() =>
+    this.#enqueue(() =>
       this.#log.submit((error) => {
         const failure = error ?? this.#failure;
         if (failure !== null) done(failure, noBytes);
@@ -152,7 +152,7 @@ class PartitionRaftLog implements RaftLog {
           return this.#locate(from, upTo, requiredBytes, done);
         }
         const bytes = target.subarray(0, lengthBytes);
-        const damage = this.#wrongEpoch(bytes);
+        const damage = this.#epochError(bytes);
         return done(damage, damage === null ? bytes : noBytes);
       });
     });
@@ -162,7 +162,7 @@ class PartitionRaftLog implements RaftLog {
    * No checksum covers a batch's epoch. A corrupt one would reach followers, or end up in a snapshot ID and win
    * elections.
    */
-  #wrongEpoch(bytes: Uint8Array): LogError | null {
+  #epochError(bytes: Uint8Array): LogError | null {
     for (const walk = new BatchWalk(bytes); walk.next(); ) {
       const offset = batchBaseOffset(bytes, walk.at);
       const found = batchPartitionLeaderEpoch(bytes, walk.at);
@@ -191,7 +191,7 @@ class PartitionRaftLog implements RaftLog {
   }
 
   #runTruncation(end: OffsetAndEpoch, runTruncation: (finish: RaftLogDone) => void, done: RaftLogDone): void {
-    this.#inTurn(() => {
+    this.#enqueue(() => {
       this.#isTruncating = true;
       const finish: RaftLogDone = (error) => {
         this.#isTruncating = false;
@@ -204,7 +204,7 @@ class PartitionRaftLog implements RaftLog {
     if (this.#isTruncating) this.#projectedEnd = end;
   }
 
-  #inTurn(task: () => void): void {
+  #enqueue(task: () => void): void {
     if (this.#isTruncating || this.#waiting.length > 0) this.#waiting.push(task);
     else task();
   }
@@ -221,7 +221,7 @@ class PartitionRaftLog implements RaftLog {
   }
 
   startAt(offset: Offset, done: RaftLogDone): void {
-    this.#inTurn(() => {
+    this.#enqueue(() => {
       // Retention deletes segments only below the high watermark, which this log uses for nothing else. Raising it is
       // safe, because a snapshot contains only committed records.
       this.#log.setHighWatermark(offset);

@@ -59,7 +59,7 @@ export class RaftDelivery {
   /** `#pump` is paused to let other events run. */
   #isYielding = false;
   /** The epoch of an election that this node has won, but has not yet announced to the listeners. */
-  #won: LeaderEpoch | null = null;
+  #wonEpoch: LeaderEpoch | null = null;
   #leads: LeaderEpoch | null = null;
 
   constructor(options: DeliveryOptions) {
@@ -158,12 +158,12 @@ export class RaftDelivery {
 
   /** Leadership is announced only once the listeners have replayed the whole log, because they append at its end. */
   becameLeader(epoch: LeaderEpoch): void {
-    this.#won = epoch;
+    this.#wonEpoch = epoch;
     this.#pump();
   }
 
   resigned(): void {
-    this.#won = null;
+    this.#wonEpoch = null;
     const epoch = this.#leads;
     if (epoch === null) return;
     this.#leads = null;
@@ -183,10 +183,10 @@ export class RaftDelivery {
       this.#yieldTurn();
       return;
     }
-    const won = this.#won;
+    const won = this.#wonEpoch;
     // Use the current log end, since voter changes may have been appended after the election, bypassing the listeners.
     if (won !== null && this.committed >= this.#options.log.end().offset) {
-      this.#won = null;
+      this.#wonEpoch = null;
       this.#leads = won;
       for (const listener of this.#listeners) listener.becameLeader(won);
     }

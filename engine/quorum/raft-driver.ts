@@ -36,7 +36,7 @@ import type { RaftLog } from './raft-log.ts';
 import { controlBatch, MetadataBatchWriter } from './raft-records.ts';
 import { RaftReplies } from './raft-replies.ts';
 import { type RaftStorage, startOfLog } from './raft-startup.ts';
-import { SnapshotKeeper, type SnapshotSettings } from './snapshot-keeper.ts';
+import { SnapshotManager, type SnapshotSettings } from './snapshot-manager.ts';
 
 export interface RaftDriverOptions {
   readonly raft: RaftOptions;
@@ -67,7 +67,7 @@ export class RaftDriver implements MetadataLog {
   readonly #raft: Raft;
   readonly #delivery: RaftDelivery;
   readonly #batches: MetadataBatchWriter;
-  readonly #keeper: SnapshotKeeper;
+  readonly #snapshotManager: SnapshotManager;
   readonly #election: ElectionStore;
   readonly #flusher: RaftFlusher;
   readonly #replies: RaftReplies;
@@ -80,7 +80,7 @@ export class RaftDriver implements MetadataLog {
   #isLoaded = false;
   #closed = false;
   #timer: Timer | null = null;
-  #handedOver: (() => void) | null = null;
+  #appendStarted: (() => void) | null = null;
 
   constructor(storage: RaftStorage, options: RaftDriverOptions) {
     this.#options = options;
@@ -100,8 +100,8 @@ export class RaftDriver implements MetadataLog {
       },
     });
     this.#batches = new MetadataBatchWriter(checksum, codec);
-    this.#keeper = new SnapshotKeeper(storage, options, this.#delivery, (error) => this.#fail(error));
-    this.#replies = new RaftReplies(this.#log, this.#keeper, (error) => this.#fail(error));
+    this.#snapshotManager = new SnapshotManager(storage, options, this.#delivery, (error) => this.#fail(error));
+    this.#replies = new RaftReplies(this.#log, this.#snapshotManager, (error) => this.#fail(error));
     this.#flusher = new RaftFlusher({
       log: this.#log,
       mayFlush: () => !this.#election.isPersisting && !this.#closed,
@@ -203,7 +203,7 @@ export class RaftDriver implements MetadataLog {
 
   append(epoch: LeaderEpoch, records: readonly MetadataRecord[], continues = false): Offset {
     assert(records.length > 0, 'an append without records');
-    this.#mustLead(epoch);
+    this.#requireLeadership(epoch);
     if (!continues && this.isBacklogged) {
       throw new MetadataLogError('backlogged', 'too many metadata records are not yet committed');
     }
@@ -229,7 +229,7 @@ export class RaftDriver implements MetadataLog {
   }
 
   upgradeKraftVersion(epoch: LeaderEpoch, level: number): void {
-    this.#mustLead(epoch);
+    this.#requireLeadership(epoch);
     this.#write(() => {
       const event = { type: 'upgrade-kraft-version', version: level } as const;
       const effects = this.#raft.step(event, this.#options.clock.monotonicMs());
@@ -239,7 +239,7 @@ export class RaftDriver implements MetadataLog {
     });
   }
 
-  #mustLead(epoch: LeaderEpoch): void {
+  #requireLeadership(epoch: LeaderEpoch): void {
     if (!this.isLeader() || this.#delivery.leads !== epoch || !this.#raft.canAppend || this.#raft.epoch !== epoch) {
       throw new MetadataLogError('not-leader', `this node does not lead epoch ${epoch} of the metadata quorum`);
     }
@@ -277,12 +277,12 @@ export class RaftDriver implements MetadataLog {
   }
 
   requestSnapshot(): void {
-    this.#keeper.request(this.#raft);
+    this.#snapshotManager.request(this.#raft);
   }
 
   /** Resolves when no snapshot is being written. */
   snapshotsSettled(): Promise<void> {
-    return this.#keeper.settled();
+    return this.#snapshotManager.settled();
   }
 
   describeQuorum(): QuorumDescription | null {
@@ -331,7 +331,7 @@ export class RaftDriver implements MetadataLog {
     if (this.#closed || this.#raft.roleName !== 'leader' || !others) return Promise.resolve();
     return new Promise((resolve) => {
       const timer = this.#options.clock.schedule(timeoutMs, resolve);
-      this.#handedOver = () => {
+      this.#appendStarted = () => {
         timer.cancel();
         resolve();
       };
@@ -345,8 +345,8 @@ export class RaftDriver implements MetadataLog {
     this.#delivery.resigned();
     this.#closed = true;
     this.#timer?.cancel();
-    this.#keeper.stop();
-    await this.#keeper.settled();
+    this.#snapshotManager.stop();
+    await this.#snapshotManager.settled();
     await new Promise<void>((resolve, reject) => {
       this.#log.close((error) => (error === null ? resolve() : reject(error)));
     });
@@ -374,7 +374,7 @@ export class RaftDriver implements MetadataLog {
       this.#busy = false;
     }
     this.#schedule();
-    this.#keeper.maybeSnapshot(this.#raft);
+    this.#snapshotManager.maybeSnapshot(this.#raft);
   }
 
   #schedule(): void {
@@ -383,7 +383,7 @@ export class RaftDriver implements MetadataLog {
     if (this.#closed) return;
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const atMs = Math.min(this.#raft.nextDeadlineMs, Math.max(this.#keeper.deadlineMs, nowMs + 1));
+    const atMs = Math.min(this.#raft.nextDeadlineMs, Math.max(this.#snapshotManager.deadlineMs, nowMs + 1));
     if (atMs === Number.POSITIVE_INFINITY) return;
     this.#timer = clock.schedule(Math.max(0, Math.ceil(atMs - nowMs)), () => this.#post({ type: 'tick' }));
   }
@@ -420,7 +420,7 @@ export class RaftDriver implements MetadataLog {
       case 'high-watermark':
         return this.#delivery.highWatermark(effect.offset);
       case 'leader':
-        if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#handedOver?.();
+        if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#appendStarted?.();
         return this.#delivery.leaderChanged(effect.leaderId, effect.epoch);
       case 'became-leader':
         return this.#delivery.becameLeader(effect.epoch);
@@ -429,10 +429,10 @@ export class RaftDriver implements MetadataLog {
       case 'voters':
         return this.#options.votersChanged?.();
       case 'snapshot-bytes':
-        return this.#keeper.receive(effect.id, effect.positionBytes, effect.bytes);
+        return this.#snapshotManager.receive(effect.id, effect.positionBytes, effect.bytes);
       case 'snapshot-complete':
         this.#flusher.installingSnapshot();
-        return this.#keeper.install(effect.id, (content) => {
+        return this.#snapshotManager.install(effect.id, (content) => {
           this.#flusher.snapshotInstalled();
           this.#post(content === null ? { type: 'snapshot-damaged' } : { type: 'snapshot-installed', ...content });
         });
@@ -450,7 +450,7 @@ export class RaftDriver implements MetadataLog {
     if (this.#closed) return;
     this.#delivery.resigned();
     this.#closed = true;
-    this.#keeper.stop();
+    this.#snapshotManager.stop();
     this.#timer?.cancel();
     this.#options.onFailure(error);
   }

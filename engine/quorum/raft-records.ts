@@ -217,7 +217,7 @@ export class MetadataBatchWriter {
       append(record) {
         const number = last === null ? -1 : partitionIdIfOtherwiseEqual(last, record);
         last = record;
-        if (number >= 0 && builder.appendAgain(partitionNumberAt, number)) return;
+        if (number >= 0 && builder.appendCopyOfLast(partitionNumberAt, number)) return;
         writer.reset();
         codec.encode(writer, record);
         builder.append(place.timestampMs, null, writer.toBytes());

@@ -5,7 +5,7 @@ import { splitBatches } from '../protocol/records/split-batches.ts';
 import type { RaftResponse, ReplicatedBatch } from '../raft/types.ts';
 import type { RaftLog } from './raft-log.ts';
 import { replicatedBatch } from './raft-records.ts';
-import type { SnapshotKeeper } from './snapshot-keeper.ts';
+import type { SnapshotManager } from './snapshot-manager.ts';
 
 interface Reply {
   readonly respond: (response: RaftResponse) => void;
@@ -16,14 +16,14 @@ interface Reply {
 /** The requests of other replicas that Raft has not responded to yet. It adds the records or snapshot bytes to responses. */
 export class RaftReplies {
   private readonly log: RaftLog;
-  private readonly keeper: SnapshotKeeper;
+  private readonly snapshotManager: SnapshotManager;
   private readonly fail: (error: unknown) => void;
   private readonly replies = new Map<number, Reply>();
   private nextId = 1;
 
-  constructor(log: RaftLog, keeper: SnapshotKeeper, fail: (error: unknown) => void) {
+  constructor(log: RaftLog, keeper: SnapshotManager, fail: (error: unknown) => void) {
     this.log = log;
-    this.keeper = keeper;
+    this.snapshotManager = keeper;
     this.fail = fail;
   }
 
@@ -39,7 +39,7 @@ export class RaftReplies {
     this.replies.delete(id);
     assert(reply !== undefined, `request ${id} gets two responses`);
     const { respond, maxBytes } = reply;
-    if (response.kind === 'fetch-snapshot') return this.keeper.serve(response, maxBytes, respond);
+    if (response.kind === 'fetch-snapshot') return this.snapshotManager.serve(response, maxBytes, respond);
     if (response.kind !== 'fetch' || readFrom < 0) return respond(response);
     this.log.read(readFrom, this.log.end().offset, maxBytes, (error, bytes) => {
       if (error !== null) return this.fail(error);

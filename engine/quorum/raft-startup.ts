@@ -12,7 +12,7 @@ import { readQuorumState } from './quorum-state-file.ts';
 import type { RaftLog } from './raft-log.ts';
 import { MetadataCorruptError, readControlBatch } from './raft-records.ts';
 import { SnapshotStore } from './raft-snapshots.ts';
-import type { SnapshotSettings } from './snapshot-keeper.ts';
+import type { SnapshotSettings } from './snapshot-manager.ts';
 
 export const metadataLogDirectory = '__cluster_metadata-0';
 

@@ -77,7 +77,7 @@ export class RaftCore {
   silentHosts: ReadonlySet<NodeId> = new Set();
   parked: ParkedFetch[] = [];
   /** Requests to change the voters, which complete when the record at `offset` is committed. */
-  votersWaiting: { readonly id: number; readonly offset: Offset; readonly deadlineMs: number }[] = [];
+  pendingVoterChanges: { readonly id: number; readonly offset: Offset; readonly deadlineMs: number }[] = [];
   #effects: RaftEffect[] = [];
   #persisted: ElectionState;
   #nextCorrelation = 1;
@@ -147,13 +147,13 @@ export class RaftCore {
   becomeUnattached(epoch: LeaderEpoch, leaderId: NodeId = -1): void {
     assert(epoch >= this.epoch, 'the epoch goes back');
     if (epoch > this.epoch) this.voted = null;
-    this.#enter(epoch, leaderId, { name: 'unattached', deadlineMs: this.randomElectionDeadline() });
+    this.#transitionTo(epoch, leaderId, { name: 'unattached', deadlineMs: this.randomElectionDeadline() });
   }
 
   becomeFollower(epoch: LeaderEpoch, leaderId: NodeId): void {
     assert(epoch >= this.epoch && leaderId >= 0 && leaderId !== this.local.id, 'cannot follow');
     this.voted = null;
-    this.#enter(epoch, leaderId, {
+    this.#transitionTo(epoch, leaderId, {
       name: 'follower',
       leaderId,
       fetchDeadlineMs: this.nowMs + this.options.fetchTimeoutMs,
@@ -170,7 +170,7 @@ export class RaftCore {
     assert(this.role.name !== 'leader', 'a leader must resign before it becomes a candidate');
     const ballot = new Ballot(this.epoch, this.voters.latest);
     ballot.record(this.local.id, true);
-    this.#enter(this.epoch, this.leaderId, {
+    this.#transitionTo(this.epoch, this.leaderId, {
       name: 'prospective',
       ballot,
       deadlineMs: this.randomElectionDeadline(),
@@ -183,7 +183,7 @@ export class RaftCore {
     const ballot = new Ballot(this.epoch + 1, this.voters.latest);
     ballot.record(this.local.id, true);
     this.voted = this.local;
-    this.#enter(this.epoch + 1, -1, {
+    this.#transitionTo(this.epoch + 1, -1, {
       name: 'candidate',
       ballot,
       deadlineMs: this.randomElectionDeadline(),
@@ -205,7 +205,7 @@ export class RaftCore {
     // An earlier change of the voters is committed with this epoch's first record. After that, a leader that is no
     // longer a voter resigns.
     if (this.voters.committedBefore !== undefined) leadership.pendingVotersOffset = this.voters.latestOffset;
-    this.#enter(this.epoch, this.local.id, { name: 'leader', leadership });
+    this.#transitionTo(this.epoch, this.local.id, { name: 'leader', leadership });
     const key = (voter: ReplicaKey): ReplicaKey => ({ id: voter.id, directoryId: voter.directoryId });
     const records: ControlRecord[] = [
       {
@@ -236,7 +236,7 @@ export class RaftCore {
     const unaware = new Set<NodeId>();
     for (const voter of this.voters.latest.voters) if (voter.id !== this.local.id) unaware.add(voter.id);
     const preferred = this.role.name === 'leader' ? this.role.leadership.successors() : [];
-    this.#enter(this.epoch, this.leaderId, {
+    this.#transitionTo(this.epoch, this.leaderId, {
       name: 'resigned',
       deadlineMs: this.randomElectionDeadline(),
       unaware,
@@ -244,7 +244,7 @@ export class RaftCore {
     });
   }
 
-  #enter(epoch: LeaderEpoch, leaderId: NodeId, role: Role): void {
+  #transitionTo(epoch: LeaderEpoch, leaderId: NodeId, role: Role): void {
     assert(epoch > this.epoch || this.leaderId === -1 || this.leaderId === leaderId, 'an epoch has one leader');
     const before = this.role;
     const leaderBefore = this.leaderIdForResponse();
@@ -295,7 +295,7 @@ export class RaftCore {
   voteFor(candidate: ReplicaKey): void {
     assert(this.voted === null || sameReplica(this.voted, candidate), 'two votes in one epoch');
     this.voted = candidate;
-    this.#enter(this.epoch, -1, { name: 'unattached', deadlineMs: this.randomElectionDeadline() });
+    this.#transitionTo(this.epoch, -1, { name: 'unattached', deadlineMs: this.randomElectionDeadline() });
   }
 
   // The log
@@ -384,8 +384,8 @@ export class RaftCore {
     const parked = this.parked;
     this.parked = [];
     for (const fetch of parked) this.respond(fetch.id, this.emptyFetch('not-leader'));
-    const waiting = this.votersWaiting;
-    this.votersWaiting = [];
+    const waiting = this.pendingVoterChanges;
+    this.pendingVoterChanges = [];
     for (const each of waiting) this.respond(each.id, { kind: 'change-voters', ...this.reply('not-leader') });
   }
 

@@ -20,7 +20,7 @@ export interface ReplicaProgress {
   acknowledgedEpoch: boolean;
 }
 
-function fresh(key: ReplicaKey): ReplicaProgress {
+function newProgress(key: ReplicaKey): ReplicaProgress {
   return {
     key,
     endOffset: -1,
@@ -77,7 +77,7 @@ export class RaftLeadership {
       const known = before.find((each) => sameReplica(each.key, voter));
       const observed = this.#observers.get(observerName(voter));
       this.#observers.delete(observerName(voter));
-      return known ?? observed ?? fresh({ id: voter.id, directoryId: voter.directoryId });
+      return known ?? observed ?? newProgress({ id: voter.id, directoryId: voter.directoryId });
     });
     for (const old of before) {
       if (!set.has(old.key)) this.#observers.set(observerName(old.key), old);
@@ -164,7 +164,7 @@ export class RaftLeadership {
   }
 
   /** Whether this node needs other voters to remain the leader. */
-  needsOthers(): boolean {
+  hasOtherVoters(): boolean {
     return this.#voters.some((each) => !this.#isLocal(each.key));
   }
 
@@ -185,7 +185,7 @@ export class RaftLeadership {
     let observer = this.#observers.get(name);
     if (observer === undefined) {
       if (this.#observers.size >= maxObservers && this.observers(nowMs).length >= maxObservers) return undefined;
-      observer = fresh(key);
+      observer = newProgress(key);
       this.#observers.set(name, observer);
     }
     return observer;

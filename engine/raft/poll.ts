@@ -78,10 +78,10 @@ function sendVotes(core: RaftCore, role: RoleOf<'prospective' | 'candidate'>, pr
 
 function pollLeader(core: RaftCore, role: RoleOf<'leader'>) {
   const { leadership } = role;
-  if (leadership.needsOthers() && core.due(leadership.checkQuorumDeadlineMs)) return core.becomeResigned();
+  if (leadership.hasOtherVoters() && core.due(leadership.checkQuorumDeadlineMs)) return core.becomeResigned();
   respondToParked(core);
   expireVoterChanges(core);
-  const periodic = leadership.needsOthers() && core.due(leadership.nextBeginEpochMs);
+  const periodic = leadership.hasOtherVoters() && core.due(leadership.nextBeginEpochMs);
   if (periodic) {
     leadership.nextBeginEpochMs = core.nowMs + core.options.fetchTimeoutMs / 2;
     core.due(leadership.nextBeginEpochMs);

@@ -89,7 +89,7 @@ export class Raft {
           handleResponse(core, from, request, event.response),
         );
       case 'no-response':
-        return this.#pending(event.correlation);
+        return this.#onNoResponse(event.correlation);
       case 'silent-hosts':
         return handleSilentHosts(core, event.ids, event.silenceMs);
       case 'appended':
@@ -101,7 +101,7 @@ export class Raft {
       case 'snapshot-installed':
         return this.#installed(event.voters, event.kraftVersion);
       case 'snapshot-damaged':
-        return this.#damaged();
+        return this.#onSnapshotDamaged();
       case 'upgrade-kraft-version':
         return upgradeKraftVersion(core, event.version);
       case 'resign':
@@ -133,7 +133,7 @@ export class Raft {
     }
   }
 
-  #pending(correlation: number): void {
+  #onNoResponse(correlation: number): void {
     const core = this.#core;
     this.#onResponse(correlation, (from, request) => handleDisconnect(core, from, request));
   }
@@ -163,7 +163,7 @@ export class Raft {
   }
 
   /** Retries after a backoff, because the leader's disk may return the same corrupt bytes. */
-  #damaged(): void {
+  #onSnapshotDamaged(): void {
     const core = this.#core;
     core.isInstalling = false;
     if (core.role.name !== 'follower') return;

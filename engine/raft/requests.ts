@@ -172,8 +172,8 @@ export function commitAsLeader(core: RaftCore) {
     leadership.announced = true;
     core.emit({ type: 'became-leader', epoch: leadership.epoch, epochStart: leadership.epochStart });
   }
-  const committed = core.votersWaiting.filter((each) => each.offset < core.highWatermark);
-  core.votersWaiting = core.votersWaiting.filter((each) => each.offset >= core.highWatermark);
+  const committed = core.pendingVoterChanges.filter((each) => each.offset < core.highWatermark);
+  core.pendingVoterChanges = core.pendingVoterChanges.filter((each) => each.offset >= core.highWatermark);
   for (const each of committed) core.respond(each.id, { kind: 'change-voters', ...core.reply('none') });
   respondToParked(core);
   if (leadership.pendingVotersOffset >= 0 && core.highWatermark > leadership.pendingVotersOffset) {

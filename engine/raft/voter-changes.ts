@@ -24,7 +24,7 @@ export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVo
   const error = leaderError(core, 'epoch' in request ? request.epoch : core.epoch);
   if (error !== 'none') return respond(error);
   if (core.role.name !== 'leader') return respond('not-leader');
-  if (request.kind === 'update-voter' && !isWhole(core, request.voter)) return respond('invalid-request');
+  if (request.kind === 'update-voter' && !isValidVoter(core, request.voter)) return respond('invalid-request');
   const { leadership } = core.role;
   if (!leadership.announced || leadership.pendingVotersOffset >= 0) return respond('busy');
   if (core.voters.kraftVersion < 1) return respond(handleStaticVoterChange(leadership, request));
@@ -36,13 +36,13 @@ export function handleChangeVoters(core: RaftCore, id: number, request: ChangeVo
   if (request.kind === 'add-voter' && !request.ackWhenCommitted) respond('none');
   else {
     const deadlineMs = request.kind === 'update-voter' ? Number.POSITIVE_INFINITY : core.nowMs + request.timeoutMs;
-    core.votersWaiting.push({ id, offset: core.end.offset - 1, deadlineMs });
+    core.pendingVoterChanges.push({ id, offset: core.end.offset - 1, deadlineMs });
   }
   respondToParked(core);
 }
 
 /** Whether a voter has a directory ID and a controller endpoint, and supports the current kraft.version. */
-function isWhole(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxKraftVersion }: Voter): boolean {
+function isValidVoter(core: RaftCore, { directoryId, endpoints, minKraftVersion, maxKraftVersion }: Voter): boolean {
   const { kraftVersion } = core.voters;
   const [listener] = core.options.endpoints;
   const isReached = listener === undefined || endpoints.some(({ name }) => name === listener.name);
@@ -80,7 +80,7 @@ export function upgradeKraftVersion(core: RaftCore, version: number): void {
 function changedVoters(core: RaftCore, leadership: RaftLeadership, request: ChangeVotersRequest): VoterSet | RaftError {
   switch (request.kind) {
     case 'add-voter':
-      return added(core, leadership, request);
+      return withAddedVoter(core, leadership, request);
     case 'remove-voter':
       return core.voters.latest.removed(request.voter) ?? 'voter-not-found';
     case 'update-voter':
@@ -88,7 +88,7 @@ function changedVoters(core: RaftCore, leadership: RaftLeadership, request: Chan
   }
 }
 
-function added(core: RaftCore, leadership: RaftLeadership, { voter }: AddVoterRequest): VoterSet | RaftError {
+function withAddedVoter(core: RaftCore, leadership: RaftLeadership, { voter }: AddVoterRequest): VoterSet | RaftError {
   const { latest, kraftVersion } = core.voters;
   if (latest.byId(voter.id) !== undefined) return 'duplicate-voter';
   if (kraftVersion < voter.minKraftVersion || kraftVersion > voter.maxKraftVersion) return 'invalid-request';
@@ -101,9 +101,9 @@ function added(core: RaftCore, leadership: RaftLeadership, { voter }: AddVoterRe
 
 /** Requests whose change was not committed in time get an error; the change may still be committed. */
 export function expireVoterChanges(core: RaftCore): void {
-  const late = core.votersWaiting.filter(({ deadlineMs }) => core.due(deadlineMs));
+  const late = core.pendingVoterChanges.filter(({ deadlineMs }) => core.due(deadlineMs));
   if (late.length === 0) return;
-  core.votersWaiting = core.votersWaiting.filter((each) => !late.includes(each));
+  core.pendingVoterChanges = core.pendingVoterChanges.filter((each) => !late.includes(each));
   for (const { id } of late) core.respond(id, { kind: 'change-voters', ...core.reply('busy') });
 }
 

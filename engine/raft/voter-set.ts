@@ -70,7 +70,7 @@ interface Entry<T> {
 }
 
 /** Values set by records of the log, by offset. */
-class ByOffset<T> {
+class OffsetHistory<T> {
   #entries: Entry<T>[];
 
   constructor(first: T) {
@@ -113,12 +113,12 @@ class ByOffset<T> {
  * (0-0) have offset -1, which means that they are not in the log yet.
  */
 export class VoterHistory {
-  readonly #sets: ByOffset<VoterSet>;
-  readonly #versions = new ByOffset(0);
+  readonly #sets: OffsetHistory<VoterSet>;
+  readonly #versions = new OffsetHistory(0);
 
   /** @param fallback the configured static voters, in force until the log has others. */
   constructor(fallback: VoterSet) {
-    this.#sets = new ByOffset(fallback);
+    this.#sets = new OffsetHistory(fallback);
   }
 
   get latest(): VoterSet {

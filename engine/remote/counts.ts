@@ -1,7 +1,7 @@
 import {
   type TierCounter,
-  type TierFigures,
   type TierGauge,
+  type TierMetrics,
   type TierReport,
   tierCounters,
   tierGauges,
@@ -9,18 +9,18 @@ import {
 
 export type Gauges = Readonly<Record<TierGauge, number>>;
 
-function noFigures(): TierFigures {
-  return Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, 0])) as TierFigures;
+function emptyMetrics(): TierMetrics {
+  return Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, 0])) as TierMetrics;
 }
 
 /** The counters of tiered storage, by topic. */
 export class TierCounts {
   copyThrottledMs = 0;
-  private readonly total = noFigures();
-  private readonly byTopic = new Map<string, TierFigures>();
+  private readonly total = emptyMetrics();
+  private readonly byTopic = new Map<string, TierMetrics>();
 
   add(topic: string, counter: TierCounter, amount = 1): void {
-    const figures = this.byTopic.get(topic) ?? noFigures();
+    const figures = this.byTopic.get(topic) ?? emptyMetrics();
     this.byTopic.set(topic, figures);
     figures[counter] += amount;
     this.total[counter] += amount;
@@ -29,9 +29,9 @@ export class TierCounts {
   /** `replicas`: all tiered replicas of the broker; followers have no gauges. Other topics are forgotten. */
   report(replicas: Iterable<{ readonly topic: string; readonly gauges: Gauges | null }>): Omit<TierReport, 'problems'> {
     const total = { ...this.total };
-    const topics = new Map<string, TierFigures>();
+    const topics = new Map<string, TierMetrics>();
     for (const { topic, gauges } of replicas) {
-      const figures = topics.get(topic) ?? { ...(this.byTopic.get(topic) ?? noFigures()) };
+      const figures = topics.get(topic) ?? { ...(this.byTopic.get(topic) ?? emptyMetrics()) };
       topics.set(topic, figures);
       for (const name of tierGauges) {
         figures[name] += gauges?.[name] ?? 0;

@@ -1,5 +1,5 @@
 /** Computes from a log and its catalog how much of the log is tiered, and which remote segments have expired. */
-import { agreedEndOffset } from './lineage.ts';
+import { matchingEndOffset } from './lineage.ts';
 import type { ListedSegment, PartitionCatalog } from './partition-catalog.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
@@ -71,7 +71,7 @@ export function unneededSegments(catalog: PartitionCatalog, view: LogView): List
       continue;
     }
     // A segment that diverges from this log is kept: it may be needed after the next unclean leader election.
-    if (agreedEndOffset(segment, view) !== segment.endOffset) continue;
+    if (matchingEndOffset(segment, view) !== segment.endOffset) continue;
     if (widest !== undefined && segment.endOffset <= widest.endOffset) unneeded.push(segment);
     else {
       if (widest?.segment.startOffset === segment.startOffset) unneeded.push(widest.segment);

@@ -15,7 +15,7 @@ export interface Lineage {
  * The last offset up to which a segment has the records of this history; -1 if it has none of them, or only records
  * before the log start. Two logs with the same epoch at an offset are equal up to that offset.
  */
-export function agreedEndOffset(segment: RemoteSegment, { epochs, logEndOffset }: Lineage): number {
+export function matchingEndOffset(segment: RemoteSegment, { epochs, logEndOffset }: Lineage): number {
   for (let at = segment.epochs.length - 1; at >= 0; at--) {
     const { epoch, startOffset } = segment.epochs[at];
     const own = indexOfEpoch(epochs, epoch);

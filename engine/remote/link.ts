@@ -44,16 +44,16 @@ export class Link {
   /** Called when the other end first connects, and after each of its restarts. */
   onConnected: () => void = () => {};
   private readonly send: (message: LinkMessage) => void;
-  private readonly life: string;
+  private readonly incarnation: string;
   private readonly services = new Map<string, (request: never, reply: LinkReply<unknown>) => void>();
   private readonly pending = new Map<string, LinkReply<never>>();
-  private askedCount = 0;
+  private requestCount = 0;
   private isOpen = false;
   private isUp = false;
 
   /** `life` is unique for each start of this end, so that responses to an earlier incarnation are ignored. */
   constructor(life: string, send: (message: LinkMessage) => void) {
-    this.life = life;
+    this.incarnation = life;
     this.send = send;
   }
 
@@ -85,7 +85,7 @@ export class Link {
     if (!this.isUp) done(new LinkError('the other thread has not started yet'));
     else if (this.pending.size >= maxPending) done(new LinkError('the other thread does not respond'));
     else {
-      const id = `${this.life}/${this.askedCount++}`;
+      const id = `${this.incarnation}/${this.requestCount++}`;
       this.pending.set(id, done);
       this.send({ kind: 'ask', id, service: service.name, request });
     }

@@ -1,6 +1,6 @@
 import type { Uuid } from '../base/brands.ts';
-import { agreedEndOffset, type Lineage } from './lineage.ts';
-import { mayFollow, type RemoteSegment, segmentState, type TieredPartition } from './segment-metadata.ts';
+import { type Lineage, matchingEndOffset } from './lineage.ts';
+import { isValidTransition, type RemoteSegment, segmentState, type TieredPartition } from './segment-metadata.ts';
 
 /** A segment in the catalog. The object never changes: a new state is a new object. */
 export interface ListedSegment extends RemoteSegment {
@@ -9,7 +9,7 @@ export interface ListedSegment extends RemoteSegment {
 }
 
 /** A finished segment, and the last offset that may be read from it. */
-export interface AgreedSegment {
+export interface MatchingSegment {
   readonly segment: ListedSegment;
   /** Less than the end offset of the segment if the log diverges from it, after an unclean leader election. */
   readonly endOffset: number;
@@ -62,13 +62,13 @@ export class PartitionCatalog {
    * The finished segment of this lineage that contains `offset`; if that lies in a gap, the first segment after it. To
    * iterate, pass `endOffset + 1` of the result.
    */
-  next(offset: number, lineage: Lineage): AgreedSegment | undefined {
-    let best: AgreedSegment | undefined;
+  next(offset: number, lineage: Lineage): MatchingSegment | undefined {
+    let best: MatchingSegment | undefined;
     for (let at = this.firstAbove(offset - this.widestSpan - 1); at < this.sorted.length; at++) {
       const segment = this.sorted[at];
       if (best !== undefined && segment.startOffset > Math.max(offset, best.segment.startOffset)) break;
       if (segment.state !== segmentState.copyFinished || segment.endOffset < offset) continue;
-      const endOffset = agreedEndOffset(segment, lineage);
+      const endOffset = matchingEndOffset(segment, lineage);
       if (endOffset >= offset && endOffset > (best?.endOffset ?? -1)) best = { segment, endOffset };
     }
     return best;
@@ -80,7 +80,7 @@ export class PartitionCatalog {
     for (let at = this.sorted.length - 1; at >= 0; at--) {
       const segment = this.sorted[at];
       if (highest >= 0 && segment.startOffset + this.widestSpan <= highest) break;
-      if (segment.state === segmentState.copyFinished) highest = Math.max(highest, agreedEndOffset(segment, lineage));
+      if (segment.state === segmentState.copyFinished) highest = Math.max(highest, matchingEndOffset(segment, lineage));
     }
     return highest;
   }
@@ -105,7 +105,7 @@ export class PartitionCatalog {
   /** As in Apache Kafka, unknown segments and backward transitions are ignored. */
   change(segmentId: Uuid, change: SegmentChange): void {
     const known = this.byId.get(segmentId);
-    if (known === undefined || !mayFollow(known.state, change.state)) return;
+    if (known === undefined || !isValidTransition(known.state, change.state)) return;
     const repeatedAt = change.state === segmentState.copyFinished ? this.repeatedAt.get(segmentId) : undefined;
     this.repeatedAt.delete(segmentId);
     if (change.state !== segmentState.deleteFinished) {

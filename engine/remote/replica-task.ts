@@ -73,7 +73,7 @@ export class ReplicaTask {
       this.gauges = null;
       this.attempt.current = null;
       health.forget(nameOf(this.partition));
-      if (view !== null) await this.tell(view);
+      if (view !== null) await this.reportTieredOffset(view);
       return false;
     }
     // A segment counts as missing or deleted only when the topic was read to its end.
@@ -82,7 +82,7 @@ export class ReplicaTask {
     this.caughtUpEpoch = view.term.leaderEpoch;
     const epochs = lostEpochs(metadata.partition(view.term), view);
     if (epochs.length > 0) return this.link.call(services.recoverEpochs, { ...view.term, epochs });
-    const backlog = await this.tell(view);
+    const backlog = await this.reportTieredOffset(view);
     if (backlog === null) return false;
     const logStartOffset = this.logStartFor(view, backlog);
     // No segment is deleted before the log start has durably passed it.
@@ -104,11 +104,11 @@ export class ReplicaTask {
     this.measure(view, backlog, deletable, missing);
     const hasMoreToDelete = await remover.remove(this.partition, deletable);
     if (deletable.length > 0) this.measure(view, backlog, this.deletable(view, missing), missing);
-    else await trimmer.repeatOldRecords(view);
+    else await trimmer.republishOldRecords(view);
     return (isCopying && (await uploader.uploadNext(this.link, view, this.attempt))) || hasMoreToDelete;
   }
 
-  private tell(view: services.LogView): Promise<Backlog | null> {
+  private reportTieredOffset(view: services.LogView): Promise<Backlog | null> {
     const offset = tieredThrough(this.parts.metadata.partition(this.partition), view);
     const epoch = view.epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
     return this.link.call(services.reportTiered, { ...view.term, offset, epoch });

@@ -52,7 +52,7 @@ export function tieredKey({ topicId, partition }: Omit<TieredPartition, 'topic'>
   return partitionKey(topicId, partition);
 }
 
-export function mayFollow(from: SegmentState, to: SegmentState): boolean {
+export function isValidTransition(from: SegmentState, to: SegmentState): boolean {
   if (to === segmentState.deleteFinished) return from === segmentState.deleteStarted;
   return to !== segmentState.copyStarted && to >= from;
 }
@@ -64,6 +64,6 @@ export function withState(
   brokerId: NodeId,
   eventTimestampMs: number,
 ): RemoteSegment {
-  assert(mayFollow(segment.state, state), 'tiered storage: the state of a segment must only move forward');
+  assert(isValidTransition(segment.state, state), 'tiered storage: the state of a segment must only move forward');
   return { ...segment, state, brokerId, eventTimestampMs };
 }

@@ -26,7 +26,7 @@ export class Sweeper {
    * To a broker with stale metadata, a new topic looks like a deleted one. So a segment is deleted only when the image
    * of this broker has reached the offset that the controller had after the segment was seen.
    */
-  private sightings = new Map<string, CatalogSnapshot>();
+  private snapshots = new Map<string, CatalogSnapshot>();
   /** The offset of the image in which the topics were last looked up. */
   private imageOffset = -1;
 
@@ -62,20 +62,20 @@ export class Sweeper {
     const seen = own.map((partition) => {
       const key = tieredKey(partition);
       const segmentIds = new Set(metadata.partition(partition)?.segments.map(({ segmentId }) => segmentId));
-      const earlier = this.sightings.get(key);
+      const earlier = this.snapshots.get(key);
       return { key, segmentIds, earlier: earlier && segmentIds.isSubsetOf(earlier.segmentIds) ? earlier : null };
     });
     const committed = seen.every(({ earlier }) => earlier !== null) ? -1 : await topic.committedImageOffset();
-    this.sightings = new Map(
+    this.snapshots = new Map(
       seen.map(({ key, segmentIds, earlier }) => [key, earlier ?? { segmentIds, imageOffset: committed }]),
     );
     this.imageOffset = imageOffset;
-    return own.filter((partition) => this.provenOf(partition) !== undefined);
+    return own.filter((partition) => this.confirmedSegmentsOf(partition) !== undefined);
   }
 
   /** Returns true if more segments can be deleted immediately. */
   empty(partition: TieredPartition): Promise<boolean> {
-    const proven = this.provenOf(partition);
+    const proven = this.confirmedSegmentsOf(partition);
     const segments = this.parts.metadata.partition(partition)?.segments ?? [];
     return this.remover.remove(
       partition,
@@ -83,8 +83,8 @@ export class Sweeper {
     );
   }
 
-  private provenOf(partition: TieredPartition): ReadonlySet<Uuid> | undefined {
-    const sighting = this.sightings.get(tieredKey(partition));
+  private confirmedSegmentsOf(partition: TieredPartition): ReadonlySet<Uuid> | undefined {
+    const sighting = this.snapshots.get(tieredKey(partition));
     return sighting !== undefined && this.imageOffset >= sighting.imageOffset ? sighting.segmentIds : undefined;
   }
 }

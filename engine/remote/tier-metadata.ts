@@ -108,17 +108,17 @@ export class TierMetadata {
   async catchUp(partition: PartitionName): Promise<void> {
     const home = this.homeOf(partition);
     const [endOffset] = await this.options.topic.offsets([home], 'latest');
-    await this.reach(home, endOffset);
+    await this.awaitOffset(home, endOffset);
   }
 
   /** Resolves when the events are durable and in the catalog. After a rejection some of them may still arrive. */
   async publish(partition: PartitionName, events: readonly RemoteEvent[]): Promise<void> {
     if (events.length === 0) return;
     const home = this.homeOf(partition);
-    await this.reach(home, (await this.options.topic.append(home, events.map(encodeRemoteEvent))) + 1);
+    await this.awaitOffset(home, (await this.options.topic.append(home, events.map(encodeRemoteEvent))) + 1);
   }
 
-  private reach(home: number, offset: number): Promise<void> {
+  private awaitOffset(home: number, offset: number): Promise<void> {
     const { clock, waitMs } = this.options;
     const isReached = (): boolean => this.isLoaded && this.position(home) >= offset;
     if (isReached()) return Promise.resolve();
@@ -146,8 +146,8 @@ export class TierMetadata {
       try {
         if (!isChecked) await this.check(shape);
         isChecked = true;
-        this.take([]);
-        this.take(await topic.read(this.positions));
+        this.applyRecords([]);
+        this.applyRecords(await topic.read(this.positions));
         failureCount = 0;
         health.worked('metadata');
       } catch (error) {
@@ -179,7 +179,7 @@ export class TierMetadata {
     this.endsAtStart = ends;
   }
 
-  private take(records: readonly MetadataTopicRecord[]): void {
+  private applyRecords(records: readonly MetadataTopicRecord[]): void {
     const { logger, onLoaded } = this.options;
     for (const { partition, offset, value } of records) {
       this.positions[partition] = offset + 1;

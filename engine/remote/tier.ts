@@ -49,7 +49,7 @@ export class Tier {
     this.values = resolveBroker(config, noDynamicConfigs).values;
     this.metadataSettings = metadataSettings(config);
     const health = new TierHealth(clock, logger);
-    const onLoaded = (): void => this.surveyIn(0);
+    const onLoaded = (): void => this.scheduleSurvey(0);
     const metadata = new TierMetadata({ ...this.metadataSettings, topic, clock, logger, health, onLoaded });
     const settings = () => this.values;
     this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new TierCounts(), settings };
@@ -65,10 +65,10 @@ export class Tier {
     const reads = new TierReads(this.parts);
     for (const link of links) {
       reads.serve(link);
-      link.onConnected = () => this.surveyIn(0);
+      link.onConnected = () => this.scheduleSurvey(0);
       link.serve(services.status, (_, reply) => reply(null, this.status()));
       link.serve(services.somethingChanged, (_, reply) => {
-        this.surveyIn(gatherMs);
+        this.scheduleSurvey(gatherMs);
         reply(null, null);
       });
     }
@@ -76,7 +76,7 @@ export class Tier {
 
   start(): void {
     for (const link of this.links) link.open();
-    this.surveyIn(intervalMs(this.parts));
+    this.scheduleSurvey(intervalMs(this.parts));
   }
 
   /** Stops scheduling work. Work in progress is abandoned, as in a crash. */
@@ -100,14 +100,14 @@ export class Tier {
     return { address: store.objects.address, prefix, layout, isLoaded: metadata.isReady, total, problems, topics };
   }
 
-  private surveyIn(delayMs: number): void {
+  private scheduleSurvey(delayMs: number): void {
     const { clock } = this.parts;
     if (this.isClosed || clock.monotonicMs() + delayMs >= this.dueMs) return;
     this.dueMs = clock.monotonicMs() + delayMs;
     this.timer?.cancel();
     this.timer = clock.schedule(delayMs, () => {
       this.dueMs = Number.POSITIVE_INFINITY;
-      this.surveyIn(this.isSurveying ? gatherMs : intervalMs(this.parts));
+      this.scheduleSurvey(this.isSurveying ? gatherMs : intervalMs(this.parts));
       if (this.isSurveying) return;
       this.isSurveying = true;
       void this.attempt('maintenance', () => this.survey()).then(() => {
@@ -133,8 +133,8 @@ export class Tier {
     }
     for (const [key, task] of this.tasks) this.work(task.partition, () => this.tasks.get(key)?.round());
     // These ask other nodes, which may take long.
-    this.once('sweep', () => this.sweep(ledMetadataPartitions));
-    this.once('trim', () => this.workers.trimmer.trim(ledMetadataPartitions));
+    this.runUnlessBusy('sweep', () => this.sweep(ledMetadataPartitions));
+    this.runUnlessBusy('trim', () => this.workers.trimmer.trim(ledMetadataPartitions));
   }
 
   /** Errors are harmless while no topic is tiered. The listener may not be ready yet, and the next survey retries. */
@@ -183,10 +183,10 @@ export class Tier {
       let hasMore: boolean | undefined = true;
       while (hasMore === true && !this.isClosed) hasMore = await step();
     };
-    this.once(tieredKey(partition), repeat, nameOf(partition));
+    this.runUnlessBusy(tieredKey(partition), repeat, nameOf(partition));
   }
 
-  private once(key: string, task: () => Promise<void>, subject = key): void {
+  private runUnlessBusy(key: string, task: () => Promise<void>, subject = key): void {
     if (this.busy.has(key)) return;
     this.busy.add(key);
     void this.attempt(subject, task).then(() => this.busy.delete(key));

@@ -1,4 +1,4 @@
-import { agreedEndOffset } from './lineage.ts';
+import { matchingEndOffset } from './lineage.ts';
 import { finishedEvents } from './metadata-records.ts';
 import { segmentState } from './segment-metadata.ts';
 import type { LogView } from './shard-services.ts';
@@ -62,7 +62,7 @@ export class Trimmer {
   }
 
   /** Only a leader calls this, and never while it deletes segments, so a deleted one cannot come back. */
-  async repeatOldRecords(view: LogView): Promise<void> {
+  async republishOldRecords(view: LogView): Promise<void> {
     const { metadata } = this.parts;
     const home = metadata.homeOf(view.term);
     const usage = this.usage.get(home);
@@ -74,7 +74,7 @@ export class Trimmer {
       (each) =>
         each.recordOffset < oldOffset &&
         each.state === segmentState.copyFinished &&
-        agreedEndOffset(each, view) === each.endOffset,
+        matchingEndOffset(each, view) === each.endOffset,
     );
     await metadata.publish(view.term, old.slice(0, repeatsAtOnce).flatMap(finishedEvents));
   }

@@ -10,7 +10,7 @@ export class Watchdog implements StopSignal {
   private readonly clock: Clock;
   private readonly listeners = new Set<() => void>();
   private timer: Timer | undefined;
-  private isOver = false;
+  private isStopped = false;
 
   private constructor(clock: Clock) {
     this.clock = clock;
@@ -29,7 +29,7 @@ export class Watchdog implements StopSignal {
         `the store made no progress for ${stalledMs / 1000} s: ${(error as Error).message}`,
       );
     } finally {
-      watchdog.isOver = true;
+      watchdog.isStopped = true;
       watchdog.suspend();
     }
   }
@@ -42,7 +42,7 @@ export class Watchdog implements StopSignal {
 
   restart(): void {
     this.suspend();
-    if (this.isOver) return;
+    if (this.isStopped) return;
     this.timer = this.clock.schedule(stalledMs, () => {
       this.aborted = true;
       for (const listener of [...this.listeners]) listener();

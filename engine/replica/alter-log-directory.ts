@@ -22,7 +22,7 @@ export function alterLogDirectory(
   else {
     const found = find(replicas, topic, partition, directory);
     if (typeof found === 'number') respond(found);
-    else found.whenOpen(() => moveInTurn(replicas, found, directory, respond));
+    else found.whenOpen(() => enqueueMove(replicas, found, directory, respond));
   }
 }
 
@@ -38,7 +38,7 @@ function find(replicas: ShardReplicas, topic: string, partition: number, directo
   return typeof found === 'number' ? errorCode.REPLICA_NOT_AVAILABLE : found;
 }
 
-function moveInTurn(
+function enqueueMove(
   replicas: ShardReplicas,
   partition: Partition,
   directory: number,

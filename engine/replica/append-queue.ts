@@ -7,7 +7,7 @@ import type { PartitionLog } from '../log/partition-log.ts';
 import { readProducerKey } from '../log/producer-key.ts';
 import type { ProducerVerdict } from '../log/producer-state.ts';
 import { assignOffsets } from '../log/validation/assign-offsets.ts';
-import { type CompletedBatch, takeCompleted } from '../log/validation/complete-batch.ts';
+import { applyCompleted, type CompletedBatch } from '../log/validation/complete-batch.ts';
 import { validateSmallInflated } from '../log/validation/inflate-batch.ts';
 import { keepsCodec, validateBatch } from '../log/validation/validate-batch.ts';
 import { type ValidationConfig, ValidationResult, type ValidationStatus } from '../log/validation/validation-types.ts';
@@ -22,7 +22,7 @@ import {
 } from '../protocol/records/batch-view.ts';
 import type { Append } from './append.ts';
 import type { ReplicaHost } from './host.ts';
-import { RefusedProducers } from './refused-producers.ts';
+import { RejectedProducers } from './rejected-producers.ts';
 import { SchemaWait } from './schema-wait.ts';
 
 /** What the queue needs from its partition. */
@@ -68,7 +68,7 @@ export class AppendQueue {
   private readonly target: AppendTarget;
   private readonly host: ReplicaHost;
   private readonly waiting = new Fifo<Append>();
-  readonly refusedProducers: RefusedProducers;
+  readonly refusedProducers: RejectedProducers;
   private schemaWait: SchemaWait | undefined;
   private isOffloaded = false;
   /** The compression ratio of the last compressed batch, used to predict which batches are too large for the shard. */
@@ -82,7 +82,7 @@ export class AppendQueue {
   constructor(target: AppendTarget, host: ReplicaHost) {
     this.target = target;
     this.host = host;
-    this.refusedProducers = new RefusedProducers(host.clock);
+    this.refusedProducers = new RejectedProducers(host.clock);
   }
 
   /** Whether no batch is offloaded, queued or staged. */
@@ -92,15 +92,15 @@ export class AppendQueue {
 
   push(append: Append): void {
     if (this.isOffloaded) this.waiting.push(append);
-    else this.take(append);
+    else this.process(append);
   }
 
   /** Stages a broker-generated batch immediately. If it were queued, the leader could change meanwhile. */
-  pushOwn(append: Append): void {
+  pushInternal(append: Append): void {
     const refused = this.target.appendError(append);
     if (refused !== 0) append.fail(refused);
     else {
-      acceptOwn(append);
+      acceptInternal(append);
       this.stage(append);
     }
   }
@@ -116,17 +116,17 @@ export class AppendQueue {
     });
   }
 
-  private take(append: Append): void {
+  private process(append: Append): void {
     const refused = append.verificationError || this.target.appendError(append);
     if (refused !== 0) {
-      this.refuse(append, refused, this.target.appendErrorDetail?.(refused));
+      this.rejectWithCode(append, refused, this.target.appendErrorDetail?.(refused));
       return;
     }
     // A delay must not start before its record arrived.
     if (this.staged.length === 0 || this.target.validation.delays !== undefined)
       this.stagedMs = this.host.clock.wallMs();
     const nowMs = this.stagedMs;
-    const status = isMarker(append) ? acceptOwn(append) : this.validate(append, nowMs);
+    const status = isMarker(append) ? acceptInternal(append) : this.validate(append, nowMs);
     if (status === 'ok' && result.held !== null) {
       append.replace(result.held);
       result.batchBytes = append.length;
@@ -145,7 +145,7 @@ export class AppendQueue {
       if (status !== 'needs-inflate' || !this.shouldInflateHere()) return status;
       const inflated = validateSmallInflated(bytes, from, validation, compression, nowMs, result, recordWalk);
       inflatedBytes += result.inflatedBytes;
-      this.noteInflated(result.inflatedBytes, length);
+      this.updateInflationRatio(result.inflatedBytes, length);
       return inflated;
     } catch (error) {
       logger.error({ err: error, partition: validation.topicPartition }, 'batch validation failed unexpectedly');
@@ -161,7 +161,7 @@ export class AppendQueue {
     return fits && inflatedBytes < batchLimits.inflatedBytesPerTurn;
   }
 
-  private noteInflated(bytes: number, batchBytes: number): void {
+  private updateInflationRatio(bytes: number, batchBytes: number): void {
     if (bytes > 0) this.inflationRatio = bytes / batchBytes;
   }
 
@@ -171,15 +171,15 @@ export class AppendQueue {
     const expectedBytes = batch.length * (result.codec === compressionCodec.none ? 1 : this.inflationRatio);
     const checked = (outcome: CompletedBatch): void => {
       this.isOffloaded = false;
-      this.noteInflated(outcome.inflatedBytes ?? 0, batch.length);
+      this.updateInflationRatio(outcome.inflatedBytes ?? 0, batch.length);
       this.onValidated(append, outcome);
-      this.takeWaiting();
+      this.processWaiting();
     };
     this.host.jobs.checkBatch(batch, this.target.validation, nowMs, checked, expectedBytes);
   }
 
-  private takeWaiting(): void {
-    while (!this.isOffloaded && this.waiting.length > 0) this.take(this.waiting.shift()!);
+  private processWaiting(): void {
+    while (!this.isOffloaded && this.waiting.length > 0) this.process(this.waiting.shift()!);
   }
 
   private onValidated(append: Append, outcome: CompletedBatch): void {
@@ -189,11 +189,11 @@ export class AppendQueue {
     }
     const refused = this.target.appendError(append);
     if (refused !== 0) {
-      this.refuse(append, refused, this.target.appendErrorDetail?.(refused));
+      this.rejectWithCode(append, refused, this.target.appendErrorDetail?.(refused));
       return;
     }
     if (outcome.replacement !== null) append.replace(outcome.replacement);
-    takeCompleted(outcome, result);
+    applyCompleted(outcome, result);
     this.stage(append);
   }
 
@@ -210,7 +210,7 @@ export class AppendQueue {
       return;
     }
     if (verdict !== 'ok') {
-      if (verdict === 'too-many-producers') this.refuse(append, verdictCode[verdict], tooManyProducers);
+      if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
       else append.fail(verdictCode[verdict]);
       return;
     }
@@ -220,20 +220,20 @@ export class AppendQueue {
     }
     const refused = batchIsTransactional(bytes, from) && !isMarker(append) ? this.transactionError(append) : 0;
     if (refused !== 0) {
-      this.refuse(append, refused);
+      this.rejectWithCode(append, refused);
       return;
     }
     const message = result.heldCount === 0 ? null : (this.target.delays?.admit(result.heldCount) ?? null);
     if (message !== null) {
-      this.refuse(append, errorCode.POLICY_VIOLATION, { message, recordErrors: [] });
+      this.rejectWithCode(append, errorCode.POLICY_VIOLATION, { message, recordErrors: [] });
       return;
     }
     append.baseOffset = log.nextOffset;
     append.endOffset = append.baseOffset + result.recordCount;
     assignOffsets(bytes, from, append.baseOffset, leaderEpoch, result, validation, this.host.checksum);
     log.stage(bytes, from, batchBytes);
-    if (isMarker(append)) log.producers.noteEnd(bytes, from, append.verifiedAtMs);
-    this.enterStaged(append);
+    if (isMarker(append)) log.producers.recordTransactionEnd(bytes, from, append.verifiedAtMs);
+    this.addStaged(append);
     this.target.countAppended(batchBytes, result.recordCount);
   }
 
@@ -258,10 +258,10 @@ export class AppendQueue {
     append.baseOffset = producers.duplicateBaseOffset;
     append.endOffset = producers.duplicateLastOffset + 1;
     append.logAppendTimeMs = producers.duplicateTimestampMs;
-    this.enterStaged(append);
+    this.addStaged(append);
   }
 
-  private enterStaged(append: Append): void {
+  private addStaged(append: Append): void {
     if (this.staged.length === 0) this.host.needsSubmit(this);
     this.staged.push(append);
   }
@@ -269,7 +269,11 @@ export class AppendQueue {
   private reject(append: Append, outcome: Rejection): void {
     const { errorCode: code, errorMessage: message, recordErrors, unknownSchema } = outcome;
     if (unknownSchema != null && this.awaitSchema(append, unknownSchema)) return;
-    this.refuse(append, code, message === null && recordErrors.length === 0 ? undefined : { message, recordErrors });
+    this.rejectWithCode(
+      append,
+      code,
+      message === null && recordErrors.length === 0 ? undefined : { message, recordErrors },
+    );
   }
 
   private awaitSchema(append: Append, unknown: string): boolean {
@@ -278,13 +282,13 @@ export class AppendQueue {
     this.schemaWait ??= new SchemaWait(this.host.clock);
     this.isOffloaded = this.schemaWait.begin(append, unknown, schemas, () => {
       this.isOffloaded = false;
-      this.take(append);
-      this.takeWaiting();
+      this.process(append);
+      this.processWaiting();
     });
     return this.isOffloaded;
   }
 
-  private refuse(append: Append, code: number, detail?: ProduceDetail): void {
+  private rejectWithCode(append: Append, code: number, detail?: ProduceDetail): void {
     this.refusedProducers.refused(append, code, this.target.hasLog ? this.target.log.producers : null);
     append.fail(code, detail);
   }
@@ -295,7 +299,7 @@ function isMarker({ origin, bytes, from }: Append): boolean {
 }
 
 /** This node built the batch, so it needs no validation. */
-function acceptOwn({ bytes, from }: Append): ValidationStatus {
+function acceptInternal({ bytes, from }: Append): ValidationStatus {
   result.begin();
   result.batchBytes = batchSizeBytes(bytes, from);
   result.recordCount = batchRecordCount(bytes, from);

@@ -79,7 +79,7 @@ export function stageCopies(partition: Partition, batches: Uint8Array): void {
 }
 
 /** What is wrong with the first invalid batch; null if all are valid. Their epochs must be below `epochLimit`. */
-export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: number, checksum: Checksum) {
+export function validationError(batches: Uint8Array, fromOffset: number, epochLimit: number, checksum: Checksum) {
   const header = new StoredHeader();
   const walk = walkStored(batches);
   let nextOffset = fromOffset;
@@ -97,7 +97,7 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
       return `leader epoch ${epoch} at offset ${baseOffset} contradicts the neighbouring batches`;
     }
     previousEpoch = epoch;
-    const fault = isOld ? null : recordFault(bytes, at);
+    const fault = isOld ? null : recordError(bytes, at);
     if (fault !== null) return `the one at offset ${baseOffset} has bad records (${fault})`;
     nextOffset = view.batchNextOffset(bytes, at);
   }
@@ -105,7 +105,7 @@ export function faultOf(batches: Uint8Array, fromOffset: number, epochLimit: num
 }
 
 /** Compressed records are not decompressed: a broker has validated them, and the CRC shows that they are unchanged. */
-function recordFault(bytes: Uint8Array, at: number): string | null {
+function recordError(bytes: Uint8Array, at: number): string | null {
   const count = view.batchRecordCount(bytes, at);
   if (count < 0 || count > view.batchLastOffsetDelta(bytes, at) + 1) return 'record count';
   const codec = view.batchCodec(bytes, at);

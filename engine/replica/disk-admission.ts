@@ -1,9 +1,9 @@
 /** Decides which records a full or hung log directory still accepts (docs/decisions/0057). */
 import type { ProduceDetail } from '../base/produce-entry.ts';
-import { isBrokersTopic } from '../metadata/image/states.ts';
+import { isSystemTopic } from '../metadata/image/states.ts';
 import { batchIsControl } from '../protocol/records/batch-view.ts';
 import { hasDelayBits } from '../protocol/records/delay-marks.ts';
-import { isOldBatch } from '../protocol/records/old-batches.ts';
+import { isLegacyBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { Append } from './append.ts';
 import type { Partition } from './partition.ts';
@@ -29,7 +29,7 @@ export function diskRejectsBytes({ disk, leadership, identity }: Partition, byte
   if (!health.isFull && health.fits(bytes)) return false;
   // Exempt the topics that brokers produce to. A tiered segment is deleted from disk only once its upload is recorded
   // in one.
-  return !(isBrokersTopic(identity.topic) && health.fits(bytes, internalShare));
+  return !(isSystemTopic(identity.topic) && health.fits(bytes, internalShare));
 }
 
 /** Explains a KAFKA_STORAGE_ERROR that `diskRejects` has caused. */
@@ -47,19 +47,19 @@ export function diskRejection(partition: Partition): ProduceDetail | undefined {
  * Whether a follower lacks room for `bytes`. An in-sync follower may use half of the reserve, so that records that the
  * leader has accepted can still be committed.
  */
-export function followerLacksRoom({ disk, identity }: Partition, isInIsr: boolean, bytes: number): boolean {
+export function followerLacksSpace({ disk, identity }: Partition, isInIsr: boolean, bytes: number): boolean {
   const health = disk?.health;
   if (health === undefined) return false;
   if (health.fits(bytes) && (isInIsr || !health.isFull)) return false;
   // Followers of internal topics keep replicating while in the ISR, and may use most of the reserve to rejoin it.
-  return !isBrokersTopic(identity.topic) || !(isInIsr || health.fits(bytes, internalShare));
+  return !isSystemTopic(identity.topic) || !(isInIsr || health.fits(bytes, internalShare));
 }
 
 /** The transaction markers at the start of fetched records, which a follower without room still appends. */
 export function leadingMarkers(records: Uint8Array): Uint8Array | null {
   const walk = walkStored(records);
   let endBytes = 0;
-  while (walk.next() && !isOldBatch(records, walk.at) && batchIsControl(records, walk.at))
+  while (walk.next() && !isLegacyBatch(records, walk.at) && batchIsControl(records, walk.at))
     endBytes = walk.at + walk.sizeBytes;
   return endBytes === 0 ? null : records.subarray(0, endBytes);
 }

@@ -1,21 +1,21 @@
-import { type Listed, Roster } from '../base/roster.ts';
+import { Roster, type RosterMember } from '../base/roster.ts';
 import type { FetchWatch } from './fetch-watches.ts';
 
 /**
  * A reader on the partition's own shard that is notified of every change, such as a coordinator or a share partition.
  */
-export class FetchWaiter implements Listed {
+export class FetchWaiter implements RosterMember {
   place = -1;
   readonly moved: () => void;
-  readonly #among: Roster<FetchWaiter>;
+  readonly #roster: Roster<FetchWaiter>;
 
   constructor(among: Roster<FetchWaiter>, moved: () => void) {
-    this.#among = among;
+    this.#roster = among;
     this.moved = moved;
   }
 
   end(): void {
-    this.#among.delete(this);
+    this.#roster.delete(this);
   }
 }
 

@@ -1,11 +1,11 @@
-import type { Listed, Roster } from '../base/roster.ts';
+import type { Roster, RosterMember } from '../base/roster.ts';
 import type { Partition } from './partition.ts';
 
 /**
  * A one-shot notification to a fetch session that a partition has changed (docs/decisions/0055). The next visit rearms
  * it.
  */
-export class FetchWatch implements Listed {
+export class FetchWatch implements RosterMember {
   place = -1;
   readonly session: SessionWatches;
   private readonly id: number;

@@ -4,7 +4,7 @@ import type { FollowedLog, FollowerPosition } from './follower.ts';
 import type { ReportedStart } from './tier-start.ts';
 
 /** A followed partition in one leader epoch. */
-export interface Followed {
+export interface FollowedReplica {
   readonly row: PartitionRow;
   readonly topicId: TopicId;
   readonly topic: string;
@@ -20,7 +20,7 @@ export interface Followed {
 export type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
 
 export class FollowedEntry {
-  readonly followed: Followed;
+  readonly followed: FollowedReplica;
   state: FollowedState = 'fetching';
   /** Whether the follower had all committed records at the leader's last response; false before the first response. */
   isInSync = false;
@@ -36,7 +36,7 @@ export class FollowedEntry {
   isChanged = false;
   isRemoved = false;
 
-  constructor(followed: Followed) {
+  constructor(followed: FollowedReplica) {
     this.followed = followed;
   }
 }
@@ -72,7 +72,7 @@ export class FetcherPartitions {
     return taken;
   }
 
-  add(followed: Followed): void {
+  add(followed: FollowedReplica): void {
     this.remove(followed.row);
     const entry = new FollowedEntry(followed);
     this.entries.set(followed.row, entry);

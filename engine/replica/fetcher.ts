@@ -2,7 +2,7 @@ import type { NodeId, PartitionRow } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { sleepLimits } from '../base/partition-limits.ts';
-import { PartitionLines } from '../base/partition-lines.ts';
+import { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
 import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
@@ -10,7 +10,12 @@ import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../
 import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import { emptyBytes } from '../protocol/types.ts';
-import { FetcherPartitions, type Followed, type FollowedEntry, type FollowedState } from './fetcher-partitions.ts';
+import {
+  FetcherPartitions,
+  type FollowedEntry,
+  type FollowedReplica,
+  type FollowedState,
+} from './fetcher-partitions.ts';
 import { FetcherSession, fetchVersion } from './fetcher-session.ts';
 import type { ReplicationOutcome } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
@@ -85,19 +90,19 @@ export class Fetcher {
   /** How many of the changed entries `changed` has looked at since the last request. */
   private checkedCount = 0;
   private isClosed = false;
-  private readonly lines: PartitionLines;
+  private readonly lines: PartitionLogBatcher;
 
   constructor(options: FetcherOptions) {
     this.options = options;
     this.session = new FetcherSession(options.nodeId, this.partitions);
-    this.lines = new PartitionLines(options.logger, options.clock);
+    this.lines = new PartitionLogBatcher(options.logger, options.clock);
   }
 
   get size(): number {
     return this.partitions.size;
   }
 
-  add(followed: Followed): void {
+  add(followed: FollowedReplica): void {
     this.partitions.add(followed);
   }
 
@@ -264,7 +269,7 @@ export class Fetcher {
         if (entry === undefined || entry.isRemoved) continue;
         appends.left += 1;
         this.partitions.markChanged(entry);
-        this.take(entry, data, appends.ended);
+        this.processPartitionData(entry, data, appends.ended);
       }
     }
     this.session.onResponse(response.sessionId);
@@ -287,7 +292,7 @@ export class Fetcher {
     return appends;
   }
 
-  private take(entry: FollowedEntry, data: PartitionData, done: () => void): void {
+  private processPartitionData(entry: FollowedEntry, data: PartitionData, done: () => void): void {
     const { log, leaderEpoch } = entry.followed;
     const replicated = (outcome: ReplicationOutcome): void => {
       this.replicated(entry, outcome);

@@ -3,9 +3,9 @@ import type { Checksum } from '../base/codec.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
-import { isOldBatch } from '../protocol/records/old-batches.ts';
+import { isLegacyBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
-import { followerLacksRoom, leadingMarkers } from './disk-admission.ts';
+import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
@@ -148,11 +148,11 @@ export class FollowedPartition implements FollowedLog {
   }
 
   get isPaused(): boolean {
-    return this.lacksRoom(0);
+    return this.lacksSpace(0);
   }
 
-  private lacksRoom(bytes: number): boolean {
-    return followerLacksRoom(this.partition, this.leader?.mustHaveCommitted === true, bytes);
+  private lacksSpace(bytes: number): boolean {
+    return followerLacksSpace(this.partition, this.leader?.mustHaveCommitted === true, bytes);
   }
 
   position(): FollowerPosition {
@@ -166,7 +166,7 @@ export class FollowedPartition implements FollowedLog {
     logStartOffset: number,
     done: (outcome: ReplicationOutcome) => void,
   ): void {
-    if (!this.lacksRoom(records?.length ?? 0)) this.write(records, highWatermark, logStartOffset, done);
+    if (!this.lacksSpace(records?.length ?? 0)) this.write(records, highWatermark, logStartOffset, done);
     else {
       const backOff = (outcome: ReplicationOutcome): void => done(outcome === 'ok' ? 'later' : outcome);
       this.write(records && leadingMarkers(records), highWatermark, logStartOffset, backOff);
@@ -219,7 +219,7 @@ export class FollowedPartition implements FollowedLog {
       // offset.
       if (at > 0 && isUnconfirmed(log, records, at)) return true;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
-      const isFromLaterEpoch = !isOldBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
+      const isFromLaterEpoch = !isLegacyBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
       if (hasDelayMark(records, at)) this.partition.expectDelays();
       log.stage(records, at, sizeBytes);

@@ -4,7 +4,7 @@ import type { Checksum, Compression } from '../base/codec.ts';
 import type { VolumeSpace } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
-import type { PartitionLines } from '../base/partition-lines.ts';
+import type { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
 import type { CompletedBatch } from '../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
@@ -93,7 +93,7 @@ export interface ReplicationHost {
    */
   countLoss(what: 'damagedLogs' | 'refusedTruncations' | 'corruptReplicaFetches'): void;
   /** A logger for messages that thousands of partitions may emit at once. */
-  readonly lines: PartitionLines;
+  readonly lines: PartitionLogBatcher;
 }
 
 export type CheckpointFiles = 'all' | 'log-starts';

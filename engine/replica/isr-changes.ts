@@ -57,7 +57,7 @@ export class IsrChanges {
   private readonly options: IsrChangesOptions;
   private pendingChanges: PendingIsrChange[] = [];
   private isBusy = false;
-  private isPlanned = false;
+  private isScheduled = false;
 
   constructor(options: IsrChangesOptions) {
     this.options = options;
@@ -65,15 +65,15 @@ export class IsrChanges {
 
   ask(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void {
     this.pendingChanges.push({ current, done });
-    this.plan(0);
+    this.schedule(0);
   }
 
   /** The request is deferred, because the event that caused this change may cause more. */
-  private plan(delayMs: number): void {
-    if (this.isBusy || this.isPlanned) return;
-    this.isPlanned = true;
+  private schedule(delayMs: number): void {
+    if (this.isBusy || this.isScheduled) return;
+    this.isScheduled = true;
     this.options.clock.schedule(delayMs, () => {
-      this.isPlanned = false;
+      this.isScheduled = false;
       this.send();
     });
   }
@@ -109,7 +109,7 @@ export class IsrChanges {
           this.pendingChanges.push(pendingChange);
         }
       }
-      if (this.pendingChanges.length > 0) this.plan(hasFailed ? retryMs : 0);
+      if (this.pendingChanges.length > 0) this.schedule(hasFailed ? retryMs : 0);
     });
   }
 

@@ -134,9 +134,9 @@ export class LogMove implements MovingLog {
     const beginsLater = future.logStartOffset > logStartOffset || future.localLogStartOffset > localLogStartOffset;
     if (beginsLater || future.logEndOffset < localLogStartOffset) this.resetFutureLog(done);
     else if (future.deleteRecordsBefore(logStartOffset)) {
-      this.changed((finish) => future.applyRetention(this.wallMs(), (error) => finish(error)), done);
+      this.changeFutureLog((finish) => future.applyRetention(this.wallMs(), (error) => finish(error)), done);
     } else if (this.lag > 0) this.copy(buffer, done);
-    else this.settle(0, done);
+    else this.onCaughtUp(0, done);
   }
 
   /** Empties the future log. If there are tiered records, it inherits their leader epochs and producer state. */
@@ -144,17 +144,17 @@ export class LogMove implements MovingLog {
     const { future } = this;
     const { log } = this.partition;
     if (log.localLogStartOffset === log.logStartOffset) {
-      this.changed((finish) => future.truncateFully(log.logStartOffset, finish), done);
+      this.changeFutureLog((finish) => future.truncateFully(log.logStartOffset, finish), done);
       return;
     }
     log.readBeginning((error, beginning) => {
       if (this.isEnded) done('more', 0);
       else if (error !== null) this.readFailed(error, done);
-      else this.changed((finish) => future.beginWith(beginning, finish), done);
+      else this.changeFutureLog((finish) => future.beginWith(beginning, finish), done);
     });
   }
 
-  private changed(change: (finish: (error: LogFailure | null) => void) => void, done: StepDone): void {
+  private changeFutureLog(change: (finish: (error: LogFailure | null) => void) => void, done: StepDone): void {
     change((error) => done(error === null ? 'more' : 'target-lost', 0));
   }
 
@@ -204,7 +204,7 @@ export class LogMove implements MovingLog {
     const { future } = this;
     const begin = beginsBefore(future, records);
     if (begin >= 0) {
-      this.changed(
+      this.changeFutureLog(
         (finish) => future.truncateFully(begin, finish),
         (step) => {
           if (step === 'more' && !this.isEnded) this.append(records, nearBytes, done);
@@ -223,7 +223,7 @@ export class LogMove implements MovingLog {
     }
     future.submit((error) => {
       if (error !== null) done('target-lost', 0);
-      else if (copiedBytes > 0 && this.isLagWithin(nearBytes)) this.settle(copiedBytes, done);
+      else if (copiedBytes > 0 && this.isLagWithin(nearBytes)) this.onCaughtUp(copiedBytes, done);
       else if (copiedBytes > 0) done('more', copiedBytes);
       else this.readFailed(new LogError('corrupt', 'a batch to be copied is corrupt'), done);
     });
@@ -235,7 +235,7 @@ export class LogMove implements MovingLog {
   }
 
   /** The future log has caught up. It must be durable before the controller is notified. */
-  private settle(copiedBytes: number, done: StepDone): void {
+  private onCaughtUp(copiedBytes: number, done: StepDone): void {
     if (this.isPromoting) {
       done('caught-up', copiedBytes);
       return;

@@ -29,7 +29,7 @@ export interface LogMovesOptions {
   isAssigned(row: PartitionRow, directory: number): boolean;
 }
 
-interface Tracked {
+interface TrackedMove {
   readonly move: LogMove;
   /** A step is in flight, or the logs are being switched. */
   isBusy: boolean;
@@ -47,7 +47,7 @@ interface Tracked {
  */
 export class LogMoves {
   private readonly options: LogMovesOptions;
-  private readonly moves = new Map<PartitionRow, Tracked>();
+  private readonly moves = new Map<PartitionRow, TrackedMove>();
   private readonly throttle: RateLimiter;
   private readonly buffers: Uint8Array[] = [];
   private running = 0;
@@ -228,12 +228,12 @@ export class LogMoves {
       if (this.running >= this.options.host.moves.atOnce()) return;
       if (tracked.isBusy || tracked.isIdle || tracked.notBeforeMs > clock.monotonicMs()) continue;
       const waitMs = tracked.move.lag > 0 ? Math.ceil(this.throttle.waitMs()) : 0;
-      if (waitMs > 0) this.later(waitMs);
+      if (waitMs > 0) this.schedulePump(waitMs);
       else this.run(tracked);
     }
   }
 
-  private later(waitMs: number): void {
+  private schedulePump(waitMs: number): void {
     if (this.isWaiting) return;
     this.isWaiting = true;
     this.options.host.clock.schedule(Math.min(waitMs, moveLimits.throttleWaitMs), () => {
@@ -242,9 +242,9 @@ export class LogMoves {
     });
   }
 
-  private run(tracked: Tracked): void {
+  private run(tracked: TrackedMove): void {
     const { move } = tracked;
-    const buffer = this.take(tracked);
+    const buffer = this.acquireBuffer(tracked);
     move.step(buffer, (step, copiedBytes) => {
       this.throttle.record(copiedBytes);
       if (move.isEnded) this.releaseBuffer(tracked, buffer);
@@ -252,7 +252,7 @@ export class LogMoves {
       else {
         this.releaseBuffer(tracked, buffer);
         this.publish(move);
-        this.stepped(tracked, step);
+        this.onStep(tracked, step);
       }
     });
   }
@@ -261,34 +261,34 @@ export class LogMoves {
     return this.options.isAssigned(partition.identity.row, directory);
   }
 
-  private take(tracked: Tracked): Uint8Array {
+  private acquireBuffer(tracked: TrackedMove): Uint8Array {
     this.running += 1;
     tracked.isBusy = true;
     return this.buffers.pop() ?? new Uint8Array(this.options.host.moves.copyBytes());
   }
 
-  private releaseBuffer(tracked: Tracked, buffer: Uint8Array): void {
+  private releaseBuffer(tracked: TrackedMove, buffer: Uint8Array): void {
     this.running -= 1;
     tracked.isBusy = false;
     if (this.moves.size > 0) this.buffers.push(buffer);
     else this.buffers.length = 0;
     // Yield to the other moves.
-    this.later(0);
+    this.schedulePump(0);
   }
 
-  private stepped(tracked: Tracked, step: MoveStep): void {
+  private onStep(tracked: TrackedMove, step: MoveStep): void {
     const { clock } = this.options.host;
     if (step === 'caught-up') tracked.isIdle = true;
     else if (step === 'unreadable' || step === 'target-full')
       tracked.notBeforeMs = clock.monotonicMs() + moveLimits.retryMs;
-    else if (step !== 'more') this.lose(tracked, step);
+    else if (step !== 'more') this.onLogLost(tracked, step);
   }
 
   /**
    * One of the two directories is lost. A future log whose source is lost is kept, in case an administrator brings the
    * source back.
    */
-  private lose(tracked: Tracked, step: 'source-lost' | 'target-lost'): void {
+  private onLogLost(tracked: TrackedMove, step: 'source-lost' | 'target-lost'): void {
     const { move } = tracked;
     const { partition, disk } = move;
     this.end(tracked);
@@ -302,13 +302,13 @@ export class LogMoves {
     move.future.flushForClose(() => move.future.close(() => {}));
   }
 
-  private swap(tracked: Tracked, buffer: Uint8Array): void {
+  private swap(tracked: TrackedMove, buffer: Uint8Array): void {
     const { move } = tracked;
     const { partition } = move;
     this.options.names.run(partition.name, (release) => {
       const leave = (step: MoveStep): void => {
         this.releaseBuffer(tracked, buffer);
-        if (!move.isEnded) this.stepped(tracked, step);
+        if (!move.isEnded) this.onStep(tracked, step);
         release();
       };
       if (move.isEnded) {
@@ -339,7 +339,7 @@ export class LogMoves {
    * The future log has already been renamed. Nothing is appended to it until the old log is retired, so if a crash
    * leaves two logs for the partition, both are complete.
    */
-  private switchLogs(tracked: Tracked, done: () => void): void {
+  private switchLogs(tracked: TrackedMove, done: () => void): void {
     const { retirement, host, directories, runtime } = this.options;
     const { move } = tracked;
     const { partition, future, disk, directory } = move;
@@ -359,7 +359,7 @@ export class LogMoves {
     });
   }
 
-  private end(tracked: Tracked): void {
+  private end(tracked: TrackedMove): void {
     const { move } = tracked;
     const { partition } = move;
     move.isEnded = true;

@@ -12,7 +12,7 @@ import { BatchBuilder } from '../protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '../protocol/records/control-records.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
-import { faultOf, isReplicated, stageCopies, truncateLeader } from './copied-batches.ts';
+import { isReplicated, stageCopies, truncateLeader, validationError } from './copied-batches.ts';
 import { diskRejection, diskRejectsBytes } from './disk-admission.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore } from './replicated-batches.ts';
@@ -71,7 +71,12 @@ function append(partition: Partition, { batches, offset }: MirroredLogChange, do
   }
   const fromOffset = log.nextOffset;
   const begin = batches.length === 0 ? -1 : beginsBefore(log, batches);
-  const fault = faultOf(batches, begin < 0 ? fromOffset : begin, markerEpochOf(partition.leaderEpoch), host.checksum);
+  const fault = validationError(
+    batches,
+    begin < 0 ? fromOffset : begin,
+    markerEpochOf(partition.leaderEpoch),
+    host.checksum,
+  );
   const staged = (): void => {
     if (batches.length > 0) partition.countAppended(batches.length, log.nextOffset - fromOffset);
     write(partition, (code) => {

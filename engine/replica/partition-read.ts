@@ -102,7 +102,7 @@ export class PartitionReads {
               range?.release();
               read();
             } else {
-              this.take(at, partition, range);
+              this.addRegion(at, partition, range);
               this.addAbortedTransactions(at, partition, location, nextOffset, finished, again);
             }
           });
@@ -140,7 +140,7 @@ export class PartitionReads {
   }
 
   /** Attaches a file region to the entry instead of copying the records. */
-  private take(at: number, partition: Partition, range: FileRegion): void {
+  private addRegion(at: number, partition: Partition, range: FileRegion): void {
     const { words } = this;
     words[at + fetchEntry.chunk] = fileRegionChunk;
     words[at + fetchEntry.length] = range.lengthBytes;

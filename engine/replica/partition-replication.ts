@@ -33,7 +33,7 @@ export class PartitionReplication {
   private assignment: Assignment | null = null;
   private followers: Leadership | null;
   /** The partition had no other replica when this node last led it. */
-  private isAlone = false;
+  private isSoleReplica = false;
   private markersKnownMs: number;
   private lagCount = 0;
 
@@ -82,9 +82,9 @@ export class PartitionReplication {
     this.currentRole = 'leader';
     this.epoch = assignment.leaderEpoch;
     this.assignment = assignment;
-    this.isAlone = assignment.replicas.length === 1;
+    this.isSoleReplica = assignment.replicas.length === 1;
     const { nodeId, brokers, lagTimeMaxMs } = host.replication;
-    this.followers = this.isAlone ? null : (this.followers ?? new Leadership(nodeId, brokers, lagTimeMaxMs));
+    this.followers = this.isSoleReplica ? null : (this.followers ?? new Leadership(nodeId, brokers, lagTimeMaxMs));
     return isNew;
   }
 
@@ -176,7 +176,7 @@ export class PartitionReplication {
       // Leadership was lost meanwhile, so the new leader decides whether the batches survive. A sole replica keeps
       // them.
       for (const append of appends) append.fail(errorCode.NOT_LEADER_OR_FOLLOWER);
-      if (this.isAlone) this.advanceHighWatermark();
+      if (this.isSoleReplica) this.advanceHighWatermark();
       else this.partition.logChanged('end');
       return;
     }

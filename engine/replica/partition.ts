@@ -180,7 +180,7 @@ export class Partition implements AppendTarget {
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
   }
 
-  get hasRefusedProducers(): boolean {
+  get hasRejectedProducers(): boolean {
     return this.queue.refusedProducers.hasAny;
   }
 
@@ -200,7 +200,7 @@ export class Partition implements AppendTarget {
     // Even if nothing was deleted here, the response needs the log start offsets of the followers.
     this.sleepState.wake();
     this.host.writeCheckpoints('log-starts', () => {
-      if (this.refused() !== 0) done(this.errorCode, -1);
+      if (this.offlineError() !== 0) done(this.errorCode, -1);
       else this.replication.awaitDeletion(offset, timeoutMs, done);
     });
   }
@@ -314,7 +314,7 @@ export class Partition implements AppendTarget {
   }
 
   appendError(append: Append): number {
-    const refused = this.refused();
+    const refused = this.offlineError();
     if (refused !== 0) return refused;
     if (this.role !== 'leader') return errorCode.NOT_LEADER_OR_FOLLOWER;
     if (this.log.failure !== null) return errorCode.KAFKA_STORAGE_ERROR;
@@ -338,7 +338,7 @@ export class Partition implements AppendTarget {
    * epoch). Consumers may read from a follower (KIP-392); others read from the leader.
    */
   readError(currentLeaderEpoch: number, onlyOfLeader = true): number {
-    const refused = this.refused();
+    const refused = this.offlineError();
     if (refused !== 0) return refused;
     const wrongEpoch = leaderEpochError(currentLeaderEpoch, this.leaderEpoch);
     if (wrongEpoch !== 0) return wrongEpoch;
@@ -346,14 +346,14 @@ export class Partition implements AppendTarget {
   }
 
   /** 0, or the code that every request gets. Any thread may have taken the directory offline. */
-  private refused(): number {
+  private offlineError(): number {
     if (this.errorCode === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
     return this.errorCode;
   }
 
   /** Checks whether the directory went offline, so that waiting requests fail at once. */
   checkDirectory(): void {
-    this.refused();
+    this.offlineError();
   }
 
   countAppended(bytes: number, records: number): void {

@@ -26,7 +26,7 @@ export class ReadFailures {
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
   private suspectsAtMs = Number.NEGATIVE_INFINITY;
   private ioErrorCount = 0;
-  private hasMissedFile = false;
+  private hasMissingFile = false;
   private lastFetches: Map<number, LastFetch> | undefined;
 
   constructor(partition: Partition) {
@@ -50,7 +50,7 @@ export class ReadFailures {
       );
     }
     if (isBroken || (isUnreadable(error) && ++this.ioErrorCount >= suspiciousIoErrors)) this.suspect(offset);
-    else if (error instanceof DiskError && error.code === 'ENOENT') this.fileMissed();
+    else if (error instanceof DiskError && error.code === 'ENOENT') this.onMissingFile();
     return isBroken && !this.partition.isDamaged ? errorCode.CORRUPT_MESSAGE : errorCode.KAFKA_STORAGE_ERROR;
   }
 
@@ -81,11 +81,11 @@ export class ReadFailures {
   }
 
   /** A leader that finds a file missing twice hands over to an in-sync replica. */
-  private fileMissed(): void {
+  private onMissingFile(): void {
     const { partition } = this;
     const { host, leadership, name } = partition;
-    const isRepeated = this.hasMissedFile;
-    this.hasMissedFile = true;
+    const isRepeated = this.hasMissingFile;
+    this.hasMissingFile = true;
     if (!isRepeated || !partition.isOnline || leadership === null || !host.moves.areDirectoriesAssigned()) return;
     // The last in-sync replica keeps serving the records that it can read.
     if (leadership.isr.length < 2 || leadership.isChanging) return;

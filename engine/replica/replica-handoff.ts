@@ -111,7 +111,7 @@ export class ReplicaHandoff {
       return true;
     const { log, identity } = partition;
     if (log.failure !== null || log.isBeingCleaned) return true;
-    if (log.producers.size > handoffLimits.producers || partition.hasRefusedProducers) return true;
+    if (log.producers.size > handoffLimits.producers || partition.hasRejectedProducers) return true;
     return this.options.followers?.refusesTruncation?.(identity.row) === true;
   }
 

@@ -95,7 +95,7 @@ export class ReplicaStorage {
     const wasClosedCleanly = !isNew && (directory.isClean || isClosedHere);
     this.opener.open(directory, partition, isNew, wasClosedCleanly, (error, log) => {
       if (error !== null) {
-        this.notOpened(directory, partition, isNew, error);
+        this.onOpenFailed(directory, partition, isNew, error);
         release();
         return;
       }
@@ -107,7 +107,7 @@ export class ReplicaStorage {
     });
   }
 
-  private notOpened(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
+  private onOpenFailed(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {
     const { row } = partition.identity;
     logFailed(partition, directory.disk, error, 'a log could not be opened');
     if (this.replicas.peek(row) === partition) {

@@ -8,7 +8,7 @@ import {
   batchOffsetsAreSafe,
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
-import { hasBatchHeader, isIntactStoredBatch, isOldBatch, StoredHeader } from '../protocol/records/old-batches.ts';
+import { hasBatchHeader, isIntactStoredBatch, isLegacyBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 
 const header = new StoredHeader();
 
@@ -25,7 +25,7 @@ export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
 
 /** Whether the batch follows a gap, and `bytes` lacks the next header, which is needed to confirm its base offset. */
 export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
-  if (isOldBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return false;
+  if (isLegacyBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return false;
   return !hasBatchHeader(bytes, at + batchSizeBytes(bytes, at), bytes.length);
 }
 

@@ -8,7 +8,7 @@ import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-mar
 import { restoreError } from '../protocol/restore-error.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { Append } from './append.ts';
-import { faultOf, isReplicated, stageCopies, truncateLeader } from './copied-batches.ts';
+import { isReplicated, stageCopies, truncateLeader, validationError } from './copied-batches.ts';
 import type { Partition } from './partition.ts';
 
 type Done = (response: RestoreBatchesResponse) => void;
@@ -37,8 +37,8 @@ export function restoreStep(partition: Partition, step: RestoreBatchesRequest, d
   if (step.afterOffset === log.nextOffset) {
     const isToBegin = step.beginOffset > log.nextOffset && log.nextOffset === log.logStartOffset;
     const fault =
-      (isToBegin ? beginningFault(partition, step, checksum) : null) ??
-      faultOf(step.batches, isToBegin ? step.beginOffset : log.nextOffset, partition.leaderEpoch, checksum);
+      (isToBegin ? beginningError(partition, step, checksum) : null) ??
+      validationError(step.batches, isToBegin ? step.beginOffset : log.nextOffset, partition.leaderEpoch, checksum);
     if (fault !== null) {
       done(restoreError(errorCode.INVALID_RECORD, `The batches for ${partition.name} are refused: ${fault}.`));
       return;
@@ -69,7 +69,7 @@ function errorOf(
   return restoreError(errorCode.POLICY_VIOLATION, `The topic ${topic} ${why}.`);
 }
 
-function beginningFault(
+function beginningError(
   partition: Partition,
   { tiered, beginOffset }: RestoreBatchesRequest,
   checksum: Checksum,

@@ -180,7 +180,7 @@ export class ShardReplicas implements PartitionSource {
     }
     const topicRow = partitions.topicRow(row);
     if (!partitions.isLive(row) || !topics.isLive(topicRow)) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return this.owns(row) ? this.make(row) : errorCode.NOT_LEADER_OR_FOLLOWER;
+    return this.owns(row) ? this.createPartition(row) : errorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   append(row: PartitionRow, topicGeneration: number, append: Append): void {
@@ -252,7 +252,7 @@ export class ShardReplicas implements PartitionSource {
     const term = this.options.metadata.partitions.leaderAndIsrOf(row);
     const staysAsleep = known !== undefined && !isInitialCheck && this.sleepManager?.followers.staysAsleep(known, term);
     if (staysAsleep === true) partition.follow(term.leaderEpoch);
-    else this.takeRole(partition, term);
+    else this.applyRole(partition, term);
   }
 
   private isWanted(row: PartitionRow, isInitialCheck: boolean): boolean {
@@ -281,7 +281,7 @@ export class ShardReplicas implements PartitionSource {
     const partition = this.mayOpen(row) ? this.openForReplicas(row) : undefined;
     if (partition === undefined) return;
     const term = this.options.metadata.partitions.leaderAndIsrOf(row);
-    if (term.leader !== this.options.nodeId) this.takeRole(partition, term);
+    if (term.leader !== this.options.nodeId) this.applyRole(partition, term);
   }
 
   /** Like `wake`, for a replica that clients are using. If its log needs recovery, it is recovered first. */
@@ -305,7 +305,7 @@ export class ShardReplicas implements PartitionSource {
     return typeof found === 'number' ? undefined : found;
   }
 
-  private takeRole(partition: Partition, term: PartitionLeaderAndIsr): void {
+  private applyRole(partition: Partition, term: PartitionLeaderAndIsr): void {
     const { nodeId, followers } = this.options;
     const { row } = partition.identity;
     if (term.leader === nodeId) {
@@ -432,7 +432,7 @@ export class ShardReplicas implements PartitionSource {
     });
   }
 
-  private make(row: PartitionRow): Partition {
+  private createPartition(row: PartitionRow): Partition {
     const { metadata, host } = this.options;
     const partition = new Partition(
       identityOf(metadata, row),

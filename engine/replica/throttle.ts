@@ -36,14 +36,14 @@ export class ReplicationThrottle {
   }
 
   private get isLeaderThrottled(): boolean {
-    return this.names(this.settings().leaderThrottled);
+    return this.isListedIn(this.settings().leaderThrottled);
   }
 
   get isFromFollower(): boolean {
-    return this.names(this.settings().followerThrottled);
+    return this.isListedIn(this.settings().followerThrottled);
   }
 
-  private names(throttled: ThrottledPartitions): boolean {
+  private isListedIn(throttled: ThrottledPartitions): boolean {
     return throttled === 'all' || throttled.has(this.partition);
   }
 }

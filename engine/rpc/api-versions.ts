@@ -19,7 +19,7 @@ export type ServedRanges = ReadonlyMap<number, VersionRange>;
 export const namedSoftwareVersion = 3;
 
 /** Asks a node which versions it serves; null if it does not respond, or its response is malformed. */
-export function askApiVersions(
+export function requestApiVersions(
   node: RequestSender,
   version: number,
   softwareVersion: string,

@@ -1,6 +1,6 @@
 import { type Logger, loggerOf } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
-import { type AskBroker, authenticate, renewalMs } from '../security/sasl/authenticate.ts';
+import { authenticate, renewalMs, type SendToBroker } from '../security/sasl/authenticate.ts';
 import { SaslRejection } from '../security/sasl/exchange.ts';
 import { JaasError } from '../security/sasl/jaas.ts';
 import { KerberosError } from '../security/sasl/kerberos.ts';
@@ -14,7 +14,7 @@ export interface RpcAuthentication {
    * Authenticates a connection to `host`. Resolves to the time until re-authentication is due, or null if authentication failed.
    * Undefined if the listener requires no authentication.
    */
-  begin(ask: AskBroker, host: string): Promise<number | null> | undefined;
+  begin(ask: SendToBroker, host: string): Promise<number | null> | undefined;
 }
 
 /** The connection was lost before a response arrived. */

@@ -57,7 +57,7 @@ export class RpcClient implements RequestSender {
   /**
    * The connection timeout. Without it, the kernel would retry an unreachable host for minutes, at growing intervals.
    */
-  #setUpLimit: Timer | null = null;
+  #setupTimer: Timer | null = null;
   #failures = 0;
   #isClosed = false;
 
@@ -93,7 +93,7 @@ export class RpcClient implements RequestSender {
     this.#isClosed = true;
     this.#retry?.cancel();
     this.#retry = null;
-    this.#setUpLimit?.cancel();
+    this.#setupTimer?.cancel();
     const connection = this.#connection;
     this.#connection = null;
     connection?.drop();
@@ -103,7 +103,7 @@ export class RpcClient implements RequestSender {
   #connect(): void {
     const connection: Connection = new Connection(this.#options, {
       opened: () => {
-        this.#setUpLimit?.cancel();
+        this.#setupTimer?.cancel();
         for (const call of this.#takeQueue()) connection.send(call);
       },
       onResponse: (call, response) => {
@@ -115,8 +115,8 @@ export class RpcClient implements RequestSender {
     });
     this.#connection = connection;
     connection.open();
-    this.#setUpLimit?.cancel();
-    this.#setUpLimit = this.#options.clock.schedule(rpcLimits.connectMs, () => {
+    this.#setupTimer?.cancel();
+    this.#setupTimer = this.#options.clock.schedule(rpcLimits.connectMs, () => {
       if (connection.isOpen || this.#connection !== connection) return;
       connection.drop();
       this.#lost(connection);
@@ -180,14 +180,14 @@ class Connection implements TransportEvents {
   readonly #events: ConnectionEvents;
   readonly #receiveBuffer = new Uint8Array(rpcLimits.landingBytes);
   readonly #frames: FrameAssembler;
-  #landsInFrame = false;
+  #receivesIntoFrame = false;
   /** Oldest first. Their correlation IDs are consecutive, and end before `#correlation`. */
   readonly #pending: Call[] = [];
   #transport: Transport | null = null;
   #correlation = 0;
   /** Requests may be sent: the connection is made, and this node has authenticated if it must. */
   isOpen = false;
-  #isOver = false;
+  #isDropped = false;
   #renewal: Timer | null = null;
 
   constructor(options: RpcClientOptions, events: ConnectionEvents) {
@@ -210,14 +210,14 @@ class Connection implements TransportEvents {
 
   open(): void {
     this.#transport = this.#options.connect(this, () => {
-      if (!this.#isOver) this.#authenticate();
+      if (!this.#isDropped) this.#authenticate();
     });
   }
 
   /** Authenticates or re-authenticates. No other request is sent meanwhile. */
   #authenticate(): void {
     const { authentication, host } = this.#options;
-    const begun = authentication?.begin((apiKey, version, body) => this.#ask(apiKey, version, body), host ?? '');
+    const begun = authentication?.begin((apiKey, version, body) => this.#request(apiKey, version, body), host ?? '');
     if (begun === undefined) {
       this.isOpen = true;
       this.#events.opened();
@@ -225,7 +225,7 @@ class Connection implements TransportEvents {
     }
     this.isOpen = false;
     begun.then((renewAfterMs) => {
-      if (this.#isOver) return;
+      if (this.#isDropped) return;
       if (renewAfterMs === null) {
         this.#fail();
         return;
@@ -239,9 +239,9 @@ class Connection implements TransportEvents {
   }
 
   /** Sends an authentication request. Rejects with LostConnection. */
-  #ask(apiKey: number, version: number, body: Uint8Array): Promise<Uint8Array> {
+  #request(apiKey: number, version: number, body: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      if (this.#isOver) {
+      if (this.#isDropped) {
         reject(new LostConnection());
         return;
       }
@@ -268,7 +268,7 @@ class Connection implements TransportEvents {
 
   /** Ends the connection without calling back. */
   drop(): void {
-    this.#isOver = true;
+    this.#isDropped = true;
     this.#renewal?.cancel();
     this.#transport?.destroy();
   }
@@ -278,7 +278,7 @@ class Connection implements TransportEvents {
   }
 
   #received(frame: Uint8Array) {
-    if (this.#isOver) return;
+    if (this.#isDropped) return;
     const call = this.#pending.at(0);
     const reader = new Reader(frame);
     const expectedId = (this.#correlation - this.#pending.length) & 0x7fffffff;
@@ -299,7 +299,7 @@ class Connection implements TransportEvents {
   }
 
   #fail(): void {
-    if (this.#isOver) return;
+    if (this.#isDropped) return;
     this.drop();
     this.#events.lost();
   }
@@ -309,13 +309,13 @@ class Connection implements TransportEvents {
   /** A large response is received in its final buffer; everything else in the connection's own. */
   receiveBuffer(): Uint8Array {
     const inFrame = this.#frames.receiveBuffer(rpcLimits.landingBytes);
-    this.#landsInFrame = inFrame !== null;
+    this.#receivesIntoFrame = inFrame !== null;
     return inFrame ?? this.#receiveBuffer;
   }
 
   received(length: number): void {
-    if (this.#isOver) return;
-    if (this.#landsInFrame) this.#frames.landed(length);
+    if (this.#isDropped) return;
+    if (this.#receivesIntoFrame) this.#frames.landed(length);
     else if (!this.#frames.take(this.#receiveBuffer.subarray(0, length))) this.#fail();
   }
 

@@ -1,8 +1,8 @@
 import type { RequestSender } from '../base/request-sender.ts';
 import {
-  askApiVersions,
   highestCommonVersion,
   namedSoftwareVersion,
+  requestApiVersions,
   type ServedRanges,
   servedRanges,
 } from './api-versions.ts';
@@ -15,7 +15,7 @@ export interface UsableVersions {
 }
 
 /** Gets the version to use: null if the peer did not respond, -1 if no version is known to both. */
-export type Chosen = (version: number | null) => void;
+export type VersionCallback = (version: number | null) => void;
 
 /** The peer's supported API versions, which are requested on first use and again after `forget`. */
 export class ServedVersions {
@@ -32,7 +32,7 @@ export class ServedVersions {
   }
 
   /** Chooses the newest version that both know. */
-  choose({ apiKey, lowestVersion, highestVersion }: UsableVersions, chosen: Chosen): void {
+  choose({ apiKey, lowestVersion, highestVersion }: UsableVersions, chosen: VersionCallback): void {
     const spoken = { min: lowestVersion, max: highestVersion };
     const choose = (ranges: ServedRanges | null): void => {
       chosen(ranges === null ? null : highestCommonVersion(ranges.get(apiKey), spoken));
@@ -41,7 +41,7 @@ export class ServedVersions {
     else if (this.#waiting !== null) this.#waiting.push(choose);
     else {
       this.#waiting = [choose];
-      this.#ask();
+      this.#requestVersions();
     }
   }
 
@@ -50,8 +50,8 @@ export class ServedVersions {
     this.#ranges = null;
   }
 
-  #ask(): void {
-    askApiVersions(this.#client, namedSoftwareVersion, this.#softwareVersion, this.#timeoutMs, (response) => {
+  #requestVersions(): void {
+    requestApiVersions(this.#client, namedSoftwareVersion, this.#softwareVersion, this.#timeoutMs, (response) => {
       this.#ranges = response === null ? null : servedRanges(response);
       const waiting = this.#waiting ?? [];
       this.#waiting = null;

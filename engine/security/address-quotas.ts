@@ -1,4 +1,4 @@
-import { addressBytes, type HostLookup, plainAddress } from '../base/host-address.ts';
+import { addressBytes, type HostLookup, normalizeAddress } from '../base/host-address.ts';
 
 /**
  * Per-IP quotas. An entity may be an address in any notation or a host name. If several resolve to the same address,
@@ -19,17 +19,17 @@ export class AddressQuotas {
     const isKnown = this.limits.has(entity);
     this.limits.set(entity, perSecond);
     if (isKnown) return;
-    if (addressBytes(entity) !== null) this.place(entity, plainAddress(entity));
+    if (addressBytes(entity) !== null) this.setAddress(entity, normalizeAddress(entity));
     else {
       this.lookUp(entity, (address) => {
-        if (this.limits.has(entity)) this.place(entity, plainAddress(address));
+        if (this.limits.has(entity)) this.setAddress(entity, normalizeAddress(address));
       });
     }
   }
 
   delete(entity: string): void {
     this.limits.delete(entity);
-    this.displace(entity);
+    this.removeAddress(entity);
   }
 
   clear(): void {
@@ -42,14 +42,14 @@ export class AddressQuotas {
     return entities === undefined ? null : Math.min(...Array.from(entities, (entity) => this.limits.get(entity)!));
   }
 
-  private place(entity: string, address: string): void {
-    this.displace(entity);
+  private setAddress(entity: string, address: string): void {
+    this.removeAddress(entity);
     this.addresses.set(entity, address);
     const entities = this.entities.get(address) ?? new Set<string>();
     this.entities.set(address, entities.add(entity));
   }
 
-  private displace(entity: string): void {
+  private removeAddress(entity: string): void {
     const address = this.addresses.get(entity);
     if (address === undefined) return;
     this.addresses.delete(entity);

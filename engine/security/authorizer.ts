@@ -1,6 +1,6 @@
 import { accessLimits as limits } from '../base/limits.ts';
 import type { AclChange, StandardAcl } from '../metadata/acls.ts';
-import type { Access, Audited } from './access.ts';
+import type { Access, AuditMode } from './access.ts';
 import { type AclOperation, type AclResource, aclOperation, aclResource } from './acl-codes.ts';
 import { AclIndex, type Requester, requesterAt } from './acl-index.ts';
 import type { Identity } from './identity.ts';
@@ -37,8 +37,8 @@ export class Authorizer {
   private readonly clients = new Map<string, ClientAccess>();
   private readonly identities = new WeakMap<Identity, ClientAccess>();
   /** The clients with cached decisions, and the number of those decisions. */
-  private readonly keepers = new Set<ClientAccess>();
-  private keptCount = 0;
+  private readonly cachingClients = new Set<ClientAccess>();
+  private cachedCount = 0;
   private loaded = false;
 
   constructor(settings: AuthorizerSettings, audit?: (decision: AuditedDecision) => void) {
@@ -105,9 +105,9 @@ export class Authorizer {
   /** Caches a decision until the ACLs change, or until the cache is full. */
   keep(client: ClientAccess, code: number, name: string, isAllowed: boolean): void {
     if (name.length > limits.nameLength) return;
-    if (this.keptCount >= limits.decisions) this.forget();
-    this.keptCount += 1;
-    this.keepers.add(client);
+    if (this.cachedCount >= limits.decisions) this.forget();
+    this.cachedCount += 1;
+    this.cachingClients.add(client);
     client.keep(code, name, isAllowed);
   }
 
@@ -116,9 +116,9 @@ export class Authorizer {
   }
 
   private forget(): void {
-    for (const client of this.keepers) client.forget();
-    this.keepers.clear();
-    this.keptCount = 0;
+    for (const client of this.cachingClients) client.forget();
+    this.cachingClients.clear();
+    this.cachedCount = 0;
   }
 }
 
@@ -135,7 +135,7 @@ class ClientAccess implements Access {
     this.requester = requester;
   }
 
-  allows(operation: AclOperation, resource: AclResource, name: string, audited: Audited = 'always'): boolean {
+  allows(operation: AclOperation, resource: AclResource, name: string, audited: AuditMode = 'always'): boolean {
     const { authorizer, requester } = this;
     const code = codeOf(operation, resource);
     let isAllowed = this.decisions.get(code)?.get(name);

@@ -4,7 +4,7 @@
  * That id is random, changes with each start, and is only in the metadata log, which takes ClusterAction to read.
  */
 import type { Digests } from '../base/digests.ts';
-import { addressBytes, plainAddress } from '../base/host-address.ts';
+import { addressBytes, normalizeAddress } from '../base/host-address.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 
@@ -38,5 +38,5 @@ export function verifyForwardedAddress(
   const key = brokers.find(({ id }) => String(id) === nodeId)?.incarnationId;
   if (key === undefined || addressBytes(address) === null) return null;
   const isSigned = digests.equal(digests.hmac('sha256', utf8(key), claim), data.slice(0, signatureBytes));
-  return isSigned ? plainAddress(address) : null;
+  return isSigned ? normalizeAddress(address) : null;
 }

@@ -28,7 +28,7 @@ export function isInNetwork({ address, prefixBits }: Network, host: Uint8Array):
 
 function parseIpv4(text: string): Network | string {
   const found = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
-  if (found === null) return notParsed(text);
+  if (found === null) return parseError(text);
   const [prefixBits = 0, ...octets] = [found[5], ...found.slice(1, 5)].map(Number);
   const large = octets.find((octet) => octet > 255);
   if (large !== undefined) return `Value [${large}] not in range [0,255]`;
@@ -38,20 +38,20 @@ function parseIpv4(text: string): Network | string {
 
 function parseIpv6(text: string): Network | string {
   const slash = text.indexOf('/');
-  if (slash < 0) return `${notParsed(text)} - missing prefix length`;
+  if (slash < 0) return `${parseError(text)} - missing prefix length`;
   const prefix = text.slice(slash + 1);
   const prefixBits = Number(prefix);
   if (!/^[+-]?\d+$/.test(prefix) || Math.abs(prefixBits) > 2 ** 31 - 1) {
-    return `${notParsed(text)} - invalid prefix length`;
+    return `${parseError(text)} - invalid prefix length`;
   }
-  if (prefixBits < 0 || prefixBits > 128) return `${notParsed(text)} - prefix length must be between 0 and 128`;
+  if (prefixBits < 0 || prefixBits > 128) return `${parseError(text)} - prefix length must be between 0 and 128`;
   const host = text.slice(0, slash);
   const address = addressBytes(host);
-  if (address === null || host.endsWith('%')) return notParsed(host);
+  if (address === null || host.endsWith('%')) return parseError(host);
   // Clients with IPv4-mapped addresses are treated as IPv4 clients.
-  return isMappedIpv4(address) ? `${notParsed(host)} - not an IPv6 address` : { address, prefixBits };
+  return isMappedIpv4(address) ? `${parseError(host)} - not an IPv6 address` : { address, prefixBits };
 }
 
-function notParsed(text: string): string {
+function parseError(text: string): string {
   return `Could not parse [${text}]`;
 }

@@ -22,9 +22,10 @@ export function principalRules(text: string): PrincipalRules {
   const rules: Rule[] = [];
   for (let at = 0; at < text.length; at = rule.lastIndex) {
     rule.lastIndex = at;
-    const [, isDefault, isRule, pattern = '', replacement = '', letters = ''] = rule.exec(text) ?? refuse(text);
+    const [, isDefault, isRule, pattern = '', replacement = '', letters = ''] =
+      rule.exec(text) ?? throwInvalidRule(text);
     if (isDefault !== undefined) rules.push((name) => ({ name }));
-    else if (isRule !== undefined) rules.push(replacing(pattern, replacement, letters));
+    else if (isRule !== undefined) rules.push(replacementRule(pattern, replacement, letters));
   }
   return {
     nameOf(subject) {
@@ -47,13 +48,13 @@ export function principalRulesError(text: string): string | null {
   }
 }
 
-function refuse(text: string): never {
+function throwInvalidRule(text: string): never {
   throw new ConfigError(
     `Invalid rule: \`${text}\`, should follow the format \`RULE:pattern/replacement/[LU]\` or DEFAULT`,
   );
 }
 
-function replacing(text: string, replacement: string, letters: string): Rule {
+function replacementRule(text: string, replacement: string, letters: string): Rule {
   const pattern = compile(text);
   const fill = replacementOf(replacement, pattern, false);
   return (subject) => {

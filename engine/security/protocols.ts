@@ -74,14 +74,14 @@ export function protocolWarnings(config: BrokerConfig): string[] {
       ({ listener, key }) =>
         `${clientAuth}=${asked} does not apply to ${listener}, where clients authenticate with SASL: set ${key} if they also need certificates`,
     );
-  const lost = [...originals.keys()].filter((name) => isLost(name, config.protocolMap));
+  const lost = [...originals.keys()].filter((name) => isOrphanKey(name, config.protocolMap));
   if (lost.length === 0) return warnings;
   const why = 'they match no listener or SASL mechanism (these names must be in lower case)';
   return [...warnings, `These configuration keys have no effect, because ${why}: ${lost.join(', ')}`];
 }
 
 /** Whether a key is for a listener or a mechanism that does not exist. */
-function isLost(name: string, listeners: ProtocolMap): boolean {
+function isOrphanKey(name: string, listeners: ProtocolMap): boolean {
   const [, listener, rest = ''] = /^listener\.name\.([^.]*)\.(.*)$/.exec(name) ?? [];
   if (listener === undefined) return false;
   if (![...listeners.keys()].some((each) => each.toLowerCase() === listener))

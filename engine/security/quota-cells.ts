@@ -10,21 +10,21 @@ const usPerMs = 1000;
 /**
  * Quota usage, shared by all of a node's threads. A cell holds the time at which its clients' usage would end at the
  * allowed rate. If that is in the future, they are throttled until then. If it is in the past, they may burst, but by
- * no more than `savedMs`.
+ * no more than `burstMs`.
  */
 export class QuotaCells {
   private readonly cells: BigInt64Array;
   readonly nowMs: () => number;
   /** The burst allowance, as a duration. */
-  readonly savedMs: number;
-  private readonly savedUs: bigint;
+  readonly burstMs: number;
+  private readonly burstUs: bigint;
 
   /** `nowMs` reads a clock that all threads share. */
-  constructor(buffer: SharedArrayBuffer, nowMs: () => number, savedMs: number) {
+  constructor(buffer: SharedArrayBuffer, nowMs: () => number, burstMs: number) {
     this.cells = new BigInt64Array(buffer);
     this.nowMs = nowMs;
-    this.savedMs = savedMs;
-    this.savedUs = BigInt(Math.round(savedMs * usPerMs));
+    this.burstMs = burstMs;
+    this.burstUs = BigInt(Math.round(burstMs * usPerMs));
   }
 
   static allocate(): SharedArrayBuffer {
@@ -35,7 +35,7 @@ export class QuotaCells {
   use(sharedBy: string, amount: number, perSecond: number): number {
     const costUs = BigInt(Math.round(Math.min((amount / perSecond) * 1e6, quotaLimits.longestWaitUs)));
     const nowUs = this.nowUs();
-    const earliestUs = nowUs - this.savedUs;
+    const earliestUs = nowUs - this.burstUs;
     const at = this.cellOf(sharedBy, earliestUs) + spentUntil;
     for (let known = Atomics.load(this.cells, at); ; ) {
       const spent = (known > earliestUs ? known : earliestUs) + costUs;
@@ -48,7 +48,7 @@ export class QuotaCells {
   /** The remaining throttle time from earlier usage. */
   wait(sharedBy: string): number {
     const nowUs = this.nowUs();
-    return this.msUntil(Atomics.load(this.cells, this.cellOf(sharedBy, nowUs - this.savedUs) + spentUntil), nowUs);
+    return this.msUntil(Atomics.load(this.cells, this.cellOf(sharedBy, nowUs - this.burstUs) + spentUntil), nowUs);
   }
 
   private nowUs(): bigint {

@@ -10,7 +10,7 @@ export class Quotas {
   private readonly table: QuotaTable;
   private readonly cells: QuotaCells;
   /** Caches resolved limits until the quotas change. */
-  private readonly known = new Map<string, QuotaLimit | null>();
+  private readonly limitCache = new Map<string, QuotaLimit | null>();
 
   /** Without `lookUp`, quotas of hosts that are given by name rather than by address have no effect. */
   constructor(cells: QuotaCells, lookUp?: HostLookup) {
@@ -20,7 +20,7 @@ export class Quotas {
 
   apply(change: QuotaChange): void {
     this.table.apply(change);
-    this.known.clear();
+    this.limitCache.clear();
   }
 
   values(): Iterable<ClientQuota> {
@@ -63,17 +63,17 @@ export class Quotas {
   burst(key: QuotaKey, client: QuotaClient): number {
     const limit = this.table.has(key) ? this.limitOf(key, client) : null;
     if (limit === null) return Number.POSITIVE_INFINITY;
-    return Math.max(1, Math.floor((limit.perSecond * this.cells.savedMs) / 1000));
+    return Math.max(1, Math.floor((limit.perSecond * this.cells.burstMs) / 1000));
   }
 
   private limitOf(key: QuotaKey, client: QuotaClient): QuotaLimit | null {
     const name = `${key} ${client.user.length} ${client.user} ${client.clientId}`;
-    const known = this.known.get(name);
+    const known = this.limitCache.get(name);
     if (known !== undefined) return known;
     const limit = this.table.limitOf(key, client);
     if (name.length > quotaLimits.knownNameLength) return limit;
-    if (this.known.size >= quotaLimits.knownLimits) this.known.clear();
-    this.known.set(name, limit);
+    if (this.limitCache.size >= quotaLimits.knownLimits) this.limitCache.clear();
+    this.limitCache.set(name, limit);
     return limit;
   }
 }

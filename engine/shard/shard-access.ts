@@ -13,14 +13,14 @@ export class ShardAccess {
   /** Absent if authorization is disabled. */
   readonly authorizer: Authorizer | undefined;
   readonly quotas: Quotas;
-  private readonly turnMs: () => number;
+  private readonly rateDelayMs: () => number;
 
   constructor(start: ShardStart, { sharedMs, openLog, lookUp }: ShardEnvironment, config: ShardConfig) {
     const settings = authorizerSettings(config.fixed);
     this.authorizer = settings === null ? undefined : new Authorizer(settings, auditOf(config.fixed.values, openLog));
-    const savedMs = (config.number('quota.window.num') - 1) * config.number('quota.window.size.seconds') * 1000;
-    this.turnMs = connectionDelays(config, start.connectionRate, sharedMs, savedMs);
-    this.quotas = new Quotas(new QuotaCells(start.quotaCells, sharedMs, savedMs), lookUp);
+    const burstMs = (config.number('quota.window.num') - 1) * config.number('quota.window.size.seconds') * 1000;
+    this.rateDelayMs = connectionDelays(config, start.connectionRate, sharedMs, burstMs);
+    this.quotas = new Quotas(new QuotaCells(start.quotaCells, sharedMs, burstMs), lookUp);
   }
 
   apply({ acls, quotas }: ShardDelta): void {
@@ -30,21 +30,21 @@ export class ShardAccess {
 
   /** How long a new connection is throttled. -1: too long, so it is closed. */
   delayMs(address: string): number {
-    const turnMs = this.turnMs();
+    const turnMs = this.rateDelayMs();
     return turnMs < 0 ? turnMs : Math.max(turnMs, this.quotas.connect(address));
   }
 }
 
 /**
  * Returns a function that computes the next connection's delay under `max.connection.creation.rate`. The limit is
- * shared by all shards. Up to `savedMs` of unused rate accumulates, which allows a burst.
+ * shared by all shards. Up to `burstMs` of unused rate accumulates, which allows a burst.
  */
 function connectionDelays(
   config: ShardConfig,
   shared: SharedArrayBuffer,
   sharedMs: () => number,
-  savedMs: number,
+  burstMs: number,
 ): () => number {
   const rate = new ConnectionRate(shared, sharedMs);
-  return () => rate.take(config.number('max.connection.creation.rate'), savedMs);
+  return () => rate.take(config.number('max.connection.creation.rate'), burstMs);
 }

@@ -61,7 +61,7 @@ export class ShardConfig {
     this.decode = decode;
     this.lookUp = lookUp;
     this.schemaIds = schemaIds;
-    this.perIpOverrides = this.exceptions();
+    this.perIpOverrides = this.resolveIpOverrides();
   }
 
   number(name: string): number {
@@ -70,10 +70,10 @@ export class ShardConfig {
 
   /** Whether only brokers use this listener. */
   isOfBrokers(listenerName: string): boolean {
-    return this.brokersHaveListener && listenerName === this.fixed.interBrokerListenerName;
+    return this.hasDedicatedBrokerListener && listenerName === this.fixed.interBrokerListenerName;
   }
 
-  get brokersHaveListener(): boolean {
+  get hasDedicatedBrokerListener(): boolean {
     return this.fixed.brokerListeners.length > 1;
   }
 
@@ -83,13 +83,13 @@ export class ShardConfig {
       clusterWide: new Map(configs.cluster),
       ofBroker: new Map(configs.broker),
     });
-    this.perIpOverrides = this.exceptions();
+    this.perIpOverrides = this.resolveIpOverrides();
     this.mirrors = mirrorsIn(this.effective.dynamic.clusterWide);
     this.settings.clear();
     this.defaults = undefined;
   }
 
-  private exceptions(): ReadonlyMap<string, number> {
+  private resolveIpOverrides(): ReadonlyMap<string, number> {
     const overrides = parseConnectionOverrides(this.effective.values.text('max.connections.per.ip.overrides'));
     for (const [host, count] of [...overrides]) {
       if (addressBytes(host) === null) this.lookUp(host, (address) => overrides.set(address, count));
@@ -102,7 +102,7 @@ export class ShardConfig {
   }
 
   /** Whether a restore or a mirror writes to the topic. */
-  isCopy(row: TopicRow): boolean {
+  isRestoredOrMirrored(row: TopicRow): boolean {
     const bytes = this.topics.configOf(row);
     const overrides = bytes.length > 0 ? this.decode(bytes) : undefined;
     return overrides !== undefined && (overrides.has(restoreKey) || overrides.has(mirrorNameKey));

@@ -54,7 +54,7 @@ export function shardConnections(parts: ConnectionParts): Connections {
     isOfBrokers: (listenerName) => config.isOfBrokers(listenerName),
     delayMs: (address) => access.delayMs(address),
     authorizer: access.authorizer,
-    isMemoryShort: () => shortage.isNow,
+    isMemoryShort: () => shortage.isActive,
     requestTurn,
     ensureTurn: parts.ensureTurn,
     moves: connectionMoves(parts),
@@ -67,7 +67,7 @@ function connectionCounts({ start, config, services }: ConnectionParts): Connect
     maxConnectionsPerIp: config.number('max.connections.per.ip'),
     perIpOverrides: config.perIpOverrides,
     ceiling: start.connectionCeiling,
-    keptForBrokers: config.brokersHaveListener
+    keptForBrokers: config.hasDedicatedBrokerListener
       ? Math.ceil(start.connectionCeiling * limits.connectionShareOfBrokers)
       : 0,
     maxWaiting: limits.waitingConnections,
@@ -84,7 +84,7 @@ function connectionMoves({ start, environment, services }: ConnectionParts): Con
     defer,
     give,
     takeSessions: (peer) => ({
-      fetch: services.fetchSessions.takeOf(peer.id),
+      fetch: services.fetchSessions.takeSessionsOf(peer.id),
       share: takeShareSessions(peer, services),
     }),
     adoptSessions: (peer, { fetch, share }) => {

@@ -16,7 +16,7 @@ import type { ShardShareState } from './share-state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
 
 /** The parts of a shard that follow the committed image. */
-export interface FollowingParts {
+export interface DeltaTargets {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
   readonly replication: ShardReplication;
@@ -44,12 +44,12 @@ interface WaitingDelta {
  * used before the delta reaches it behaves as if the delta had arrived later.
  */
 export class ShardDeltas {
-  private readonly parts: FollowingParts;
+  private readonly parts: DeltaTargets;
   private readonly slices: Slices;
   private readonly waiting = new Fifo<WaitingDelta>();
   private isApplying = false;
 
-  constructor(parts: FollowingParts, slices: Slices) {
+  constructor(parts: DeltaTargets, slices: Slices) {
     this.parts = parts;
     this.slices = slices;
   }
@@ -74,7 +74,7 @@ export class ShardDeltas {
 }
 
 /** ACLs and configs come first, so that they are in effect when partitions become leaders or followers. */
-function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> {
+function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   const { config, resourceConfigs, replicas } = parts;
   parts.begin(delta);
   parts.access.apply(delta);
@@ -82,7 +82,7 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   parts.credentials.apply(delta.credentials, delta.full);
   for (const topicRow of delta.topicConfigs) config.forgetTopic(topicRow);
   // The controller skips the producer IDs in copied records, but a block allocated earlier may still include some.
-  if (delta.topicConfigs.some((row) => config.isCopy(row))) parts.producerIds?.discard();
+  if (delta.topicConfigs.some((row) => config.isRestoredOrMirrored(row))) parts.producerIds?.discard();
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);
     configChanged(parts);
@@ -105,12 +105,12 @@ function* applyDelta(parts: FollowingParts, delta: ShardDelta): Generator<void> 
   yield* applyRows(parts, delta);
 }
 
-function configChanged({ maintenance, cleaner }: FollowingParts): void {
+function configChanged({ maintenance, cleaner }: DeltaTargets): void {
   maintenance.configChanged();
   cleaner.configChanged();
 }
 
-function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: FollowingParts, delta: ShardDelta) {
+function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: DeltaTargets, delta: ShardDelta) {
   groupTopics.changed(delta.imageOffset, delta.hasNewTopics);
   const { machines } = transactions;
   const { topics, partitions } = replicas.metadata;

@@ -14,14 +14,14 @@ import type { ShardStats } from './shard-stats.ts';
  */
 export class HeapBudget {
   private readonly words: Int32Array;
-  private readonly own: number;
+  private readonly ownIndex: number;
   private readonly limitKib: number;
   private readonly shortage: MemoryShortage;
 
   constructor(words: SharedArrayBuffer, shard: ThreadIndex, limitBytes: number, shortage: MemoryShortage) {
     this.shortage = shortage;
     this.words = new Int32Array(words);
-    this.own = 1 + shard;
+    this.ownIndex = 1 + shard;
     this.limitKib = Math.ceil(limitBytes / budgetUnitBytes);
   }
 
@@ -37,7 +37,7 @@ export class HeapBudget {
 
   /** The bytes that this shard holds. */
   get ownBytes(): number {
-    return Atomics.load(this.words, this.own) * budgetUnitBytes;
+    return Atomics.load(this.words, this.ownIndex) * budgetUnitBytes;
   }
 
   stats(): Pick<ShardStats, 'heapBytes' | 'heapBytesOfAll'> {
@@ -51,7 +51,7 @@ export class HeapBudget {
     for (let taken = Atomics.load(this.words, 0); taken < this.limitKib; ) {
       const found = Atomics.compareExchange(this.words, 0, taken, taken + kib);
       if (found === taken) {
-        Atomics.add(this.words, this.own, kib);
+        Atomics.add(this.words, this.ownIndex, kib);
         return true;
       }
       taken = found;
@@ -62,7 +62,7 @@ export class HeapBudget {
 
   release(bytes: number): void {
     const kib = Math.ceil(bytes / budgetUnitBytes);
-    Atomics.sub(this.words, this.own, kib);
+    Atomics.sub(this.words, this.ownIndex, kib);
     Atomics.sub(this.words, 0, kib);
   }
 }

@@ -94,7 +94,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     cluster: () => parts.cluster(),
     config: () => config.effective,
     topicOverrides: (row) => environment.decodeOverrides(metadata.topics.configOf(row)),
-    ...callsOfController(parts, fail),
+    ...controllerCalls(parts, fail),
     ...requestsToOwners(parts),
     logDirectories: (onResponse) => viewLogDirectories(directories, parts.directoryIds(), volumeSpace, onResponse),
     isOffline: (row) => {
@@ -128,7 +128,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
   };
 }
 
-function callsOfController(
+function controllerCalls(
   { environment, config, forwarder }: ServiceParts,
   fail: BrokerServices['fail'],
 ): Pick<BrokerServices, 'forward' | 'createTopics' | 'createTopicsAs' | 'createInternalTopic'> {

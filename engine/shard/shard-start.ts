@@ -29,7 +29,7 @@ import type { ControlCodec } from '../threads/mesh.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 import type { ThreadMemory } from '../threads/thread-memory.ts';
 import type { Connect } from './partitions/broker-connection.ts';
-import type { AskVolumeSpace } from './partitions/log-directory-views.ts';
+import type { GetVolumeSpace } from './partitions/log-directory-views.ts';
 import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
 
@@ -90,7 +90,7 @@ export interface ShardEnvironment {
   readonly appended?: () => void;
   /** Gives a connection to another shard; absent if connections stay on the shard that accepted them. */
   readonly giveConnection?: ConnectionMoves['give'];
-  readonly volumeSpace?: AskVolumeSpace;
+  readonly volumeSpace?: GetVolumeSpace;
   /** The version reported to other brokers. */
   readonly softwareVersion?: string;
   readonly softwareCommit?: string | null;

@@ -29,7 +29,7 @@ import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
 import { countGroups, type GroupMachines } from './groups/group-machines.ts';
 import { ShardTopics } from './groups/shard-topics.ts';
-import { PlacedProduce } from './handoff/placed-produce.ts';
+import { RoutedProduce } from './handoff/routed-produce.ts';
 import { ShardHandoffs } from './handoff/shard-handoffs.ts';
 import { LoopMeter } from './loop-meter.ts';
 import { ShardMonitor } from './monitoring/shard-monitor.ts';
@@ -77,7 +77,7 @@ export class Shard {
   private readonly waiters: Waiters;
   readonly connections: Connections;
   private readonly produceRouter: ProduceRouter;
-  private readonly produce: PlacedProduce;
+  private readonly produce: RoutedProduce;
   readonly handoffs: ShardHandoffs;
   private readonly fetch: DelayedFetches;
   readonly maintenance: PartitionMaintenance;
@@ -156,7 +156,7 @@ export class Shard {
     const fetchMemory = new ShardFetchMemory(this.mesh.arena, self, budget, this.shortage, waiters, this.slices.later);
     this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
     const { placement } = this.metadata;
-    this.produce = new PlacedProduce(this.produceRouter, placement, clock);
+    this.produce = new RoutedProduce(this.produceRouter, placement, clock);
     this.fetch = this.createFetches(fetchMemory);
     const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / placement.homeShards);
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };

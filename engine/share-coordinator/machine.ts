@@ -7,7 +7,7 @@ import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { type StateResult, type StateStep, shareKeyText, stateResult } from '../protocol/share-state.ts';
 import type { StateRecord } from './records.ts';
-import { assertFollows, type ShareState, stateAfter } from './state.ts';
+import { assertValidTransition, type ShareState, stateAfter } from './state.ts';
 import { decideStep, repeated, type StepDecision } from './steps.ts';
 
 export interface ShareStateConfig {
@@ -63,7 +63,7 @@ const batchBytes = 128 * 1024;
  * late, and rejects requests until the outcome is known. Invariants:
  * - One batch is written at a time. Requests that arrive meanwhile are decided and written together afterwards.
  * - States change, and callers get their responses, only when the batch is committed.
- * - The records that it decides on follow the rules of `assertFollows`.
+ * - The records that it decides on follow the rules of `assertValidTransition`.
  */
 export class ShareStateMachine
   implements TopicMachine<readonly StateStep[], readonly StateResult[], StateRecord, Prune>
@@ -79,15 +79,15 @@ export class ShareStateMachine
   private waiting = new Fifo<Task>();
   private writing: Batch | null = null;
   /** The append has timed out, and calls are rejected until its outcome is known. */
-  private isLate = false;
+  private hasTimedOut = false;
   /** Lowered while batches are too large for the topic. */
   private maxRecords = Number.POSITIVE_INFINITY;
   private effects: MachineEffect<readonly StateResult[], StateRecord, Prune>[] = [];
   private now: Moment = { monotonicMs: 0, wallMs: 0 };
   private readonly deadlines = new Deadlines();
-  private readonly lateness = new Deadline(() => this.failAll(errorCode.COORDINATOR_NOT_AVAILABLE));
-  private readonly pruning = new Deadline(() => this.prune());
-  private readonly cooling = new Deadline(() => this.repeatColdStates());
+  private readonly writeDeadline = new Deadline(() => this.failAll(errorCode.COORDINATOR_NOT_AVAILABLE));
+  private readonly pruneDeadline = new Deadline(() => this.prune());
+  private readonly coldSnapshotDeadline = new Deadline(() => this.snapshotColdStates());
 
   constructor(options: ShareStateOptions) {
     this.options = options;
@@ -96,7 +96,7 @@ export class ShareStateMachine
   replay(record: StateRecord, offset: number): void {
     const id = shareKeyText(record.key);
     this.setState(id, stateAfter(this.states.get(id), record, this.options.config.updatesPerSnapshot));
-    this.noteSnapshot(record, offset);
+    this.trackSnapshot(record, offset);
     if (this.tailLength >= 0) this.tailLength += 1;
   }
 
@@ -119,14 +119,14 @@ export class ShareStateMachine
   loaded(now: Moment): void {
     this.now = now;
     const { pruneIntervalMs, coldIntervalMs, writeTimeoutMs } = this.options.config;
-    this.deadlines.set(this.pruning, now.monotonicMs + pruneIntervalMs);
-    this.deadlines.set(this.cooling, now.monotonicMs + coldIntervalMs);
-    if (this.tailLength >= 0) this.deadlines.set(this.lateness, now.monotonicMs + writeTimeoutMs);
+    this.deadlines.set(this.pruneDeadline, now.monotonicMs + pruneIntervalMs);
+    this.deadlines.set(this.coldSnapshotDeadline, now.monotonicMs + coldIntervalMs);
+    if (this.tailLength >= 0) this.deadlines.set(this.writeDeadline, now.monotonicMs + writeTimeoutMs);
   }
 
   call(steps: readonly StateStep[], waiter: Waiter, now: Moment): void {
     this.now = now;
-    if (steps.length === 0 || this.isLate || this.waiting.length >= groupLimits.waitingDecisions) {
+    if (steps.length === 0 || this.hasTimedOut || this.waiting.length >= groupLimits.waitingDecisions) {
       const reply = steps.map(() => stateResult(errorCode.COORDINATOR_NOT_AVAILABLE));
       this.effects.push({ kind: 'response', waiter, reply });
       return;
@@ -154,7 +154,7 @@ export class ShareStateMachine
     const { tasks, results, records, states } = batch;
     if (code === 0) {
       for (const [id, state] of states) this.setState(id, state);
-      for (const [index, record] of records.entries()) this.noteSnapshot(record, baseOffset + index);
+      for (const [index, record] of records.entries()) this.trackSnapshot(record, baseOffset + index);
       this.options.written(records.length);
       for (const [index, task] of tasks.entries()) task.done(results[index]!);
     } else if (code === errorCode.MESSAGE_TOO_LARGE && records.length > 1) {
@@ -198,8 +198,8 @@ export class ShareStateMachine
 
   /** The outcome of the write or of the loading is known, so the next batch can be written. */
   private resumeWrites(): void {
-    this.isLate = false;
-    this.deadlines.cancel(this.lateness);
+    this.hasTimedOut = false;
+    this.deadlines.cancel(this.writeDeadline);
     this.work();
   }
 
@@ -213,7 +213,7 @@ export class ShareStateMachine
       const state = (states.has(task.id) ? states : this.states).get(task.id);
       const { result, record } = task.decide(state);
       if (record !== undefined) {
-        assertFollows(state, record);
+        assertValidTransition(state, record);
         records.push(record);
         states.set(task.id, stateAfter(state, record, updatesPerSnapshot));
         bytes += maxBytesOf(record);
@@ -227,13 +227,13 @@ export class ShareStateMachine
     if (this.waiting.length === 0) this.maxRecords = Number.POSITIVE_INFINITY;
     if (records.length === 0) return;
     this.writing = batch;
-    this.deadlines.set(this.lateness, this.now.monotonicMs + writeTimeoutMs);
+    this.deadlines.set(this.writeDeadline, this.now.monotonicMs + writeTimeoutMs);
     this.effects.push({ kind: 'append', id: 0, records });
   }
 
   /** Fails all callers. In-flight records still take effect if they commit. */
   private failAll(code: number): void {
-    this.isLate = true;
+    this.hasTimedOut = true;
     for (const task of [...(this.writing?.tasks.splice(0) ?? []), ...this.takeWaiting()]) task.done(stateResult(code));
   }
 
@@ -248,7 +248,7 @@ export class ShareStateMachine
     else this.states.set(id, state);
   }
 
-  private noteSnapshot({ kind, key, value }: StateRecord, offset: number): void {
+  private trackSnapshot({ kind, key, value }: StateRecord, offset: number): void {
     if (kind !== 'snapshot') return;
     const id = shareKeyText(key);
     this.snapshots.delete(id);
@@ -258,7 +258,7 @@ export class ShareStateMachine
 
   /** Prunes the records before the oldest snapshot that is still the latest one of its share partition. */
   private prune(): void {
-    this.deadlines.set(this.pruning, this.now.monotonicMs + this.options.config.pruneIntervalMs);
+    this.deadlines.set(this.pruneDeadline, this.now.monotonicMs + this.options.config.pruneIntervalMs);
     const [offset = this.lastSnapshotOffset] = this.snapshots.values();
     if (offset <= this.prunedOffset || this.tailLength >= 0) return;
     this.prunedOffset = offset;
@@ -270,10 +270,10 @@ export class ShareStateMachine
    * idle, nothing is written. This also deletes the state of topics that were deleted while the partition had no
    * leader.
    */
-  private repeatColdStates(): void {
+  private snapshotColdStates(): void {
     const { config, partitionCount } = this.options;
-    this.deadlines.set(this.cooling, this.now.monotonicMs + config.coldIntervalMs);
-    if (this.isLate) return;
+    this.deadlines.set(this.coldSnapshotDeadline, this.now.monotonicMs + config.coldIntervalMs);
+    if (this.hasTimedOut) return;
     const isAnyNew = this.states.values().some(({ value }) => value.createTimestamp === value.writeTimestamp);
     for (const [id, { key, value }] of this.states) {
       const isCold = this.now.wallMs - Number(value.writeTimestamp) >= config.coldIntervalMs;

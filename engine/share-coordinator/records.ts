@@ -3,7 +3,7 @@ import { decodeShareSnapshotValue, encodeShareSnapshotValue } from '../protocol/
 import { decodeShareUpdateValue, encodeShareUpdateValue } from '../protocol/generated/share-update-value.js';
 import { Reader } from '../protocol/reader.ts';
 import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../protocol/record-frame.ts';
-import { requireTexts } from '../protocol/require-texts.ts';
+import { requireWritableStrings } from '../protocol/require-writable-strings.ts';
 import {
   batchesFromWire,
   batchesToWire,
@@ -67,7 +67,7 @@ export function decodeStateRecord(keyBytes: Uint8Array, valueBytes: Uint8Array |
   const type = readCoordinatorPrefix(keyReader);
   if (type !== keyType.snapshot && type !== keyType.update) return null;
   const { groupId, topicId, partition } = decodeShareSnapshotKey(keyReader, 0);
-  requireTexts([groupId]);
+  requireWritableStrings([groupId]);
   const key = { groupId, topicId, partition };
   if (valueBytes === null) return type === keyType.snapshot ? { kind: 'snapshot', key, value: null } : null;
   const reader = new Reader(valueBytes);

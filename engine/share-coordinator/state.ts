@@ -29,7 +29,7 @@ const noSnapshot = {
  * decreases, and an update never lowers its start offset. Replayed records are not checked: after pruning, an update may
  * come first.
  */
-export function assertFollows(before: ShareState | undefined, record: StateRecord): void {
+export function assertValidTransition(before: ShareState | undefined, record: StateRecord): void {
   if (record.value === null) return;
   if (record.kind === 'snapshot') {
     const isFenced = before !== undefined && record.value.stateEpoch < before.value.stateEpoch;

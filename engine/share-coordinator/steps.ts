@@ -6,7 +6,7 @@ import type { StateRecord } from './records.ts';
 import type { ShareState } from './state.ts';
 
 /** What a decision depends on, beside the state of its share partition. */
-export interface StepFacts {
+export interface StepContext {
   readonly wallMs: number;
   readonly updatesPerSnapshot: number;
   /** 0 for a topic that does not exist. */
@@ -24,7 +24,7 @@ const maxBatches = 40_000;
 
 const done = stateResult(0);
 
-export function decideStep(step: StateStep, state: ShareState | undefined, facts: StepFacts): StepDecision {
+export function decideStep(step: StateStep, state: ShareState | undefined, facts: StepContext): StepDecision {
   const refused = errorOf(step, state, facts);
   if (refused !== null) return { result: refused };
   const { key } = step;
@@ -62,7 +62,7 @@ export function decideStep(step: StateStep, state: ShareState | undefined, facts
 }
 
 /** In the order of Apache Kafka's checks. */
-function errorOf(step: StateStep, state: ShareState | undefined, facts: StepFacts): StateResult | null {
+function errorOf(step: StateStep, state: ShareState | undefined, facts: StepContext): StateResult | null {
   const invalid = (reason: string): StateResult => stateResult(errorCode.INVALID_REQUEST, reason);
   const { groupId, topicId, partition } = step.key;
   const { leaderEpoch, stateEpoch }: Partial<StateWrite> = step.op === 'write' ? step.change : { ...noEpochs, ...step };
@@ -106,7 +106,7 @@ export function furthest(a: Progress, b: Progress): Progress {
 }
 
 /** An update, or a snapshot after enough updates. */
-function recordOf(state: ShareState, change: StateWrite, leaderEpoch: number, facts: StepFacts): StateRecord {
+function recordOf(state: ShareState, change: StateWrite, leaderEpoch: number, facts: StepContext): StateRecord {
   const { key, value: old } = state;
   const { startOffset, deliveryCompleteCount } = furthest(old, change);
   const { snapshotEpoch, stateEpoch } = old;
@@ -117,7 +117,7 @@ function recordOf(state: ShareState, change: StateWrite, leaderEpoch: number, fa
   return { kind: 'snapshot', key, value: { ...update, ...whole, snapshotEpoch: snapshotEpoch + 1, ...timesOf(facts) } };
 }
 
-function timesOf({ wallMs }: StepFacts) {
+function timesOf({ wallMs }: StepContext) {
   return { createTimestamp: BigInt(wallMs), writeTimestamp: BigInt(wallMs) };
 }
 

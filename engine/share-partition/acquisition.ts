@@ -1,9 +1,9 @@
-import type { Acquired } from '../protocol/share-calls.ts';
-import type { Batches } from './batches.ts';
+import type { AcquiredRange } from '../protocol/share-calls.ts';
+import type { BatchOffsets } from './batches.ts';
 import { type InFlightBatch, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 
 /** One member's fetch from one partition. */
-export interface Demand {
+export interface AcquireRequest {
   readonly memberId: string;
   readonly maxRecords: number;
   readonly batchSize: number;
@@ -16,45 +16,45 @@ export interface Demand {
 /** Chooses and acquires the records for one fetch: first those that were released, then new ones. */
 export class Acquisition {
   private readonly spans: Spans;
-  private readonly demand: Demand;
-  private readonly batches: Batches;
+  private readonly demand: AcquireRequest;
+  private readonly batches: BatchOffsets;
   private readonly deliveryLimit: number;
   /** Records with this many failed deliveries are suspected of being poison records. */
   private readonly suspectFrom: number;
   private readonly dueMs: number;
   private readonly locked: Span[] = [];
-  private leftCount: number;
+  private remainingCount: number;
 
-  constructor(spans: Spans, demand: Demand, batches: Batches, deliveryLimit: number, dueMs: number) {
+  constructor(spans: Spans, demand: AcquireRequest, batches: BatchOffsets, deliveryLimit: number, dueMs: number) {
     this.spans = spans;
     this.demand = demand;
     this.batches = batches;
     this.deliveryLimit = deliveryLimit;
     this.suspectFrom = Math.max(2, Math.ceil(deliveryLimit / 2));
     this.dueMs = dueMs;
-    this.leftCount = demand.maxRecords;
+    this.remainingCount = demand.maxRecords;
   }
 
   /** `room`: how many new records the limit of locks allows. */
-  run(room: number): Acquired[] {
+  run(room: number): AcquiredRange[] {
     const { spans, demand } = this;
     const { freeCount } = spans;
-    const mayGoOn = spans.count(recordState.available) === 0 || this.takeKnown();
-    if (mayGoOn && this.leftCount > 0 && room > 0 && spans.end < demand.upTo) {
-      this.takeNew(spans.end, Math.min(demand.upTo, spans.end + freeCount) - 1, Math.min(this.leftCount, room));
+    const mayGoOn = spans.count(recordState.available) === 0 || this.acquireExisting();
+    if (mayGoOn && this.remainingCount > 0 && room > 0 && spans.end < demand.upTo) {
+      this.acquireNew(spans.end, Math.min(demand.upTo, spans.end + freeCount) - 1, Math.min(this.remainingCount, room));
     }
     return rangesOf(this.locked, this.deliveryLimit);
   }
 
   /** Acquires in-flight records that are available. False: the response must have no further records. */
-  private takeKnown(): boolean {
+  private acquireExisting(): boolean {
     const { list } = this.spans;
     const { upTo } = this.demand;
-    for (let index = 0; index < list.length && this.leftCount > 0; index++) {
+    for (let index = 0; index < list.length && this.remainingCount > 0; index++) {
       const span = list[index]!;
       if (span.first >= upTo) break;
       if (span.state !== recordState.available) continue;
-      if (span.inFlightBatch === null) this.takeNew(span.first, Math.min(span.last, upTo - 1), this.leftCount);
+      if (span.inFlightBatch === null) this.acquireNew(span.first, Math.min(span.last, upTo - 1), this.remainingCount);
       else if (!this.takeInFlightBatch(index, span.inFlightBatch)) return false;
     }
     return true;
@@ -74,7 +74,7 @@ export class Acquisition {
     }
     const suspect = available.find(({ deliveryCount }) => deliveryCount >= this.suspectFrom);
     if (suspect !== undefined && this.locked.length > 0) return false;
-    let max = isStrict ? this.leftCount : Number.POSITIVE_INFINITY;
+    let max = isStrict ? this.remainingCount : Number.POSITIVE_INFINITY;
     let taken = 0;
     for (const span of available) {
       const isLastDelivery = this.deliveryLimit > 2 && span.deliveryCount === this.deliveryLimit - 1;
@@ -94,7 +94,7 @@ export class Acquisition {
   }
 
   /** Takes `count` records that were never delivered, and the rest of their last batch, but none beyond `limit`. */
-  private takeNew(first: number, limit: number, count: number): void {
+  private acquireNew(first: number, limit: number, count: number): void {
     const { spans, batches } = this;
     const last = Math.min(limit, batches.roundUp(first + count - 1));
     spans.extendTo(last);
@@ -137,15 +137,15 @@ export class Acquisition {
       part.deliveryCount += 1;
       part.memberId = this.demand.memberId;
       part.dueMs = this.dueMs;
-      this.leftCount -= sizeOf(part);
+      this.remainingCount -= sizeOf(part);
       this.locked.push(part);
     }
   }
 }
 
 /** Merges adjacent spans of the same batch and delivery count into one range. */
-function rangesOf(locked: readonly Span[], deliveryLimit: number): Acquired[] {
-  const ranges: { -readonly [Key in keyof Acquired]: Acquired[Key] }[] = [];
+function rangesOf(locked: readonly Span[], deliveryLimit: number): AcquiredRange[] {
+  const ranges: { -readonly [Key in keyof AcquiredRange]: AcquiredRange[Key] }[] = [];
   let before: Span | undefined;
   for (const span of locked) {
     const { first, last, deliveryCount, inFlightBatch } = span;

@@ -1,5 +1,5 @@
 /** The record batches in a part of a log, in columns. Compaction may have left gaps between them. */
-export class Batches {
+export class BatchOffsets {
   readonly firsts: number[] = [];
   readonly lasts: number[] = [];
   /** Members must not get the batch, for example because its transaction was aborted. */
@@ -58,8 +58,8 @@ export class Batches {
   }
 
   /** The batches and gaps that end at `offset` or later. */
-  from(offset: number): Batches {
-    const rest = new Batches();
+  from(offset: number): BatchOffsets {
+    const rest = new BatchOffsets();
     for (let index = this.indexOf(offset); index < this.length; index++) {
       rest.add(this.firsts[index]!, this.lasts[index]!, this.areHidden[index]!);
     }

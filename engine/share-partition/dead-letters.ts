@@ -4,9 +4,9 @@ import { deadLetterHeader } from '../protocol/dead-letter-headers.ts';
 import { delayHeader } from '../protocol/delay-headers.ts';
 import type { RecordHeader } from '../protocol/records/batch-builder.ts';
 import { batchCodec, batchIsControl, batchSizeBytes } from '../protocol/records/batch-view.ts';
-import { isOldBatch } from '../protocol/records/old-batches.ts';
+import { isLegacyBatch } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
-import { readOldRecords } from '../protocol/records/upgrade-old-batch.ts';
+import { readLegacyRecords } from '../protocol/records/upgrade-legacy-batch.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import type { DeadLetterRange } from './share-partition.ts';
@@ -17,12 +17,12 @@ const maxInflatedBytes = 32 * 1024 * 1024;
 const ownHeaders: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), delayHeader.retryPlace]);
 
 /** A dead letter, or the record that it copies. */
-export interface Letter {
+export interface DeadLetter {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
   /** The fallback that is written if this one is too large for its topic even when compressed. */
-  readonly withoutRecord?: Letter;
+  readonly withoutRecord?: DeadLetter;
 }
 
 export interface Origin {
@@ -32,13 +32,18 @@ export interface Origin {
 }
 
 /** An upper bound for the size of a dead letter in a batch. */
-export function letterBytes({ key, value, headers }: Letter): number {
+export function deadLetterBytes({ key, value, headers }: DeadLetter): number {
   const ofHeaders = headers.reduce((sum, header) => sum + 10 + header.key.length + (header.value?.length ?? 0), 0);
   return 26 + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }
 
 /** Builds one record's dead letter, with the KIP-1191 headers and texts that identify the original. */
-export function deadLetter(origin: Origin, offset: number, of: DeadLetterRange, record: Letter | undefined): Letter {
+export function deadLetter(
+  origin: Origin,
+  offset: number,
+  of: DeadLetterRange,
+  record: DeadLetter | undefined,
+): DeadLetter {
   const texts = [
     [deadLetterHeader.topic, origin.topic],
     [deadLetterHeader.partition, origin.partition],
@@ -64,10 +69,10 @@ export function recordsIn(
   at: number,
   compression: Compression,
   isWanted: (offset: number) => boolean,
-): Map<number, Letter> {
-  const found = new Map<number, Letter>();
-  if (isOldBatch(bytes, at)) {
-    for (const { offset, key, value } of readOldRecords(bytes, at, compression, maxInflatedBytes)) {
+): Map<number, DeadLetter> {
+  const found = new Map<number, DeadLetter>();
+  if (isLegacyBatch(bytes, at)) {
+    for (const { offset, key, value } of readLegacyRecords(bytes, at, compression, maxInflatedBytes)) {
       if (isWanted(offset)) found.set(offset, { key, value, headers: [] });
     }
     return found;

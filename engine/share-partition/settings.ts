@@ -23,6 +23,6 @@ export interface ShareSettings {
 }
 
 /** The backoff doubles with each failed delivery. */
-export function pauseMs({ backoffMs, backoffMaxMs }: ShareSettings, deliveryCount: number): number {
+export function redeliveryDelayMs({ backoffMs, backoffMaxMs }: ShareSettings, deliveryCount: number): number {
   return deliveryCount === 0 ? 0 : Math.min(backoffMs * 2 ** (deliveryCount - 1), backoffMaxMs);
 }

@@ -1,6 +1,6 @@
 import {
   type Acknowledgement,
-  type Acquired,
+  type AcquiredRange,
   acknowledgeType,
   type ShareOutcome,
   succeeded,
@@ -8,9 +8,9 @@ import {
 import type { ShareProgress } from '../protocol/share-progress.ts';
 import type { StateBatch } from '../protocol/share-state.ts';
 import { checkAcknowledgements } from './acknowledgements.ts';
-import { Acquisition, type Demand } from './acquisition.ts';
-import type { Batches } from './batches.ts';
-import { pauseMs, type ShareSettings } from './settings.ts';
+import { type AcquireRequest, Acquisition } from './acquisition.ts';
+import type { BatchOffsets } from './batches.ts';
+import { redeliveryDelayMs, type ShareSettings } from './settings.ts';
 import { isDone, type RecordState, recordState, type Span, Spans, sizeOf } from './spans.ts';
 
 /** The changes that the share coordinator does not have yet. */
@@ -70,7 +70,7 @@ export class SharePartition {
         } else if (span.state === recordState.available) {
           this.delayRedelivery(
             span,
-            earlier?.pauseEndOf(span) ?? nowMs + pauseMs(this.settings(), deliveryCount),
+            earlier?.backoffEndOf(span) ?? nowMs + redeliveryDelayMs(this.settings(), deliveryCount),
             nowMs,
           );
         }
@@ -100,7 +100,7 @@ export class SharePartition {
   }
 
   /** Acquires records for one fetch. `batches` must begin at or before `nextOffset`. */
-  acquire(demand: Demand, batches: Batches, nowMs: number): Acquired[] {
+  acquire(demand: AcquireRequest, batches: BatchOffsets, nowMs: number): AcquiredRange[] {
     const { spans } = this;
     const { deliveryLimit, lockMs } = this.settings();
     if (spans.count(recordState.available) > 0) this.applyLimit(deliveryLimit);
@@ -158,7 +158,7 @@ export class SharePartition {
   }
 
   /** The member never got these records, so their delivery does not count. */
-  releaseUndelivered(memberId: string, acquired: readonly Acquired[]): void {
+  releaseUndelivered(memberId: string, acquired: readonly AcquiredRange[]): void {
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
       for (const span of this.spans.between(firstOffset, lastOffset)) {
         if (isLockedBy(span, memberId) && span.deliveryCount === deliveryCount) this.undoDelivery(span);
@@ -183,11 +183,11 @@ export class SharePartition {
     return count;
   }
 
-  /** The changes since the last call. Call `stored` or `notStored` before the next one. */
+  /** The changes since the last call. Call `stored` or `onStoreFailed` before the next one. */
   takeChanges(): StateChanges {
     const { spans } = this;
     const { storesArchiving } = this.settings();
-    spans.joinDone();
+    spans.mergeDone();
     const stateBatches: StateBatch[] = [];
     for (const span of spans.list) {
       if (span.isChanged) stateBatches.push(storedForm(span, storesArchiving));
@@ -206,7 +206,7 @@ export class SharePartition {
   }
 
   /** The write may or may not have taken effect, so the next write includes every span that it could have contained. */
-  notStored(): void {
+  onStoreFailed(): void {
     for (const span of this.spans.list) span.isChanged = isDone(span) || storedForm(span, true).deliveryCount > 0;
     this.hasChanges = true;
   }
@@ -282,7 +282,7 @@ export class SharePartition {
       return;
     }
     this.change(span, recordState.available);
-    this.delayRedelivery(span, nowMs + pauseMs(settings, span.deliveryCount), nowMs);
+    this.delayRedelivery(span, nowMs + redeliveryDelayMs(settings, span.deliveryCount), nowMs);
   }
 
   private delayRedelivery(span: Span, atMs: number, nowMs: number): void {
@@ -308,7 +308,7 @@ export class SharePartition {
   }
 
   /** When the last backoff of these records ends; undefined if this object has them with another delivery count. */
-  private pauseEndOf({ first, last, deliveryCount }: Span): number | undefined {
+  private backoffEndOf({ first, last, deliveryCount }: Span): number | undefined {
     const known = this.spans.between(first, last);
     if (known.length === 0 || known.some((span) => span.deliveryCount !== deliveryCount)) return undefined;
     return known.reduce((end, { state, dueMs }) => (state === recordState.paused ? Math.max(end, dueMs) : end), 0);

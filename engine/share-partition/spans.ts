@@ -201,7 +201,7 @@ export class Spans {
   }
 
   /** Merges adjacent finished spans, so that the list stays short while one record holds the start offset back. */
-  joinDone(): void {
+  mergeDone(): void {
     const { list } = this;
     let length = 0;
     for (const span of list) {

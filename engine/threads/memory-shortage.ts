@@ -7,7 +7,7 @@ import { limits } from '../base/limits.ts';
  */
 export class MemoryShortage {
   /** The result of the last `look`. */
-  isNow = false;
+  isActive = false;
   private readonly word: Int32Array;
   private readonly nowMs: () => number;
 
@@ -29,7 +29,7 @@ export class MemoryShortage {
   /** To be called about once a second. */
   look(): void {
     const last = Atomics.load(this.word, 0);
-    this.isNow = last !== 0 && this.nowSecond - last <= limits.shortageSeconds;
+    this.isActive = last !== 0 && this.nowSecond - last <= limits.shortageSeconds;
   }
 
   /** Starts at 1, because 0 means that no allocation has failed. */

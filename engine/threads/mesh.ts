@@ -53,7 +53,7 @@ export interface MeshOptions {
 interface ControlPiece {
   readonly bytes: Uint8Array;
   /** The message continues in the next piece. */
-  readonly isPart: boolean;
+  readonly isPartial: boolean;
 }
 
 /** Handles a descriptor; it must read the descriptor's words before it returns. */
@@ -113,13 +113,13 @@ export class Link {
   }
 
   /** Whether there is a credit for another produce. */
-  get takesProduce(): boolean {
+  get canSendProduce(): boolean {
     const { credits } = this.sender;
     return this.produces < this.maxOfOneKind && credits.outstanding < credits.capacity;
   }
 
   /** Whether there is a credit for another fetch. */
-  get takesFetch(): boolean {
+  get canSendFetch(): boolean {
     const { credits } = this.sender;
     return credits.outstanding - this.produces < this.maxOfOneKind && credits.outstanding < credits.capacity;
   }
@@ -133,7 +133,7 @@ export class Mesh {
   readonly links: Link[];
   readonly oversize: OversizeRegion;
   /** Called after a write that needs a `publish` to become visible. */
-  onWrote: () => void = () => {};
+  onWrite: () => void = () => {};
   private readonly byThread: (Link | undefined)[] = [];
   private readonly handlers: (DescriptorHandler | undefined)[] = [];
   private readonly doorbells: Int32Array;
@@ -251,10 +251,10 @@ export class Mesh {
     return areReturned && areSmallSent && isControlSent;
   }
 
-  private wroteTo(link: Link): void {
+  private markWritten(link: Link): void {
     if (!link.hasUnpublished) this.unpublished[this.unpublishedCount++] = link;
     link.hasUnpublished = true;
-    this.onWrote();
+    this.onWrite();
   }
 
   /**
@@ -267,16 +267,16 @@ export class Mesh {
     const link = this.link(thread);
     const step = limits.controlPieceBytes;
     for (let from = 0; from < bytes.length; from += step) {
-      link.controlQueue.push({ bytes: bytes.subarray(from, from + step), isPart: from + step < bytes.length });
+      link.controlQueue.push({ bytes: bytes.subarray(from, from + step), isPartial: from + step < bytes.length });
     }
-    this.wroteTo(link);
+    this.markWritten(link);
     return true;
   }
 
   /** Sends a descriptor with three numbers and no chunk, on a control slot. */
   sendSmall(link: Link, descriptorKind: number, first: number, second = 0, third = 0): void {
     link.smallQueue.push(descriptorKind, first, second, third);
-    this.wroteTo(link);
+    this.markWritten(link);
   }
 
   /** Stores a request's context until its completion arrives. */
@@ -286,13 +286,13 @@ export class Mesh {
 
   /** Position of a completion whose words are still to be filled in. */
   reserveCompletion(link: Link, token: number): number {
-    this.wroteTo(link);
+    this.markWritten(link);
     return link.sender.reserveCompletion(token);
   }
 
   /** Position of a request, or -1: no credit. */
   reserveRequest(link: Link): number {
-    this.wroteTo(link);
+    this.markWritten(link);
     return link.sender.reserveRequest();
   }
 
@@ -300,7 +300,7 @@ export class Mesh {
   releaseChunk(link: Link, chunk: ChunkRef): void {
     if (link.isDead) return;
     link.returns.add(chunk);
-    this.wroteTo(link);
+    this.markWritten(link);
   }
 
   /** Releases a completed request's credit, and returns its context. */
@@ -363,7 +363,7 @@ export class Mesh {
     return queue.length === 0;
   }
 
-  private pushControl(link: Link, { bytes, isPart }: ControlPiece): boolean {
+  private pushControl(link: Link, { bytes, isPartial }: ControlPiece): boolean {
     const chunk = this.arena.alloc(bytes.length, arenaClass.control);
     if (chunk === -1) return false;
     const position = link.sender.reserveControl();
@@ -377,7 +377,7 @@ export class Mesh {
     words[position + descriptorWord.kind] = kind.control;
     words[position + descriptorWord.chunk] = chunk;
     words[position + descriptorWord.length] = bytes.length;
-    words[position + descriptorWord.argument] = isPart ? 1 : 0;
+    words[position + descriptorWord.argument] = isPartial ? 1 : 0;
     return true;
   }
 

@@ -16,25 +16,25 @@ export function allocateOversize(): SharedArrayBuffer {
  */
 export class OversizeRegion {
   private readonly buffer: SharedArrayBuffer;
-  private takenFor: Link | undefined;
+  private reservedFor: Link | undefined;
 
   constructor(buffer: SharedArrayBuffer) {
     this.buffer = buffer;
   }
 
   get isFree(): boolean {
-    return this.takenFor === undefined || this.takenFor.isDead;
+    return this.reservedFor === undefined || this.reservedFor.isDead;
   }
 
   /** Copies bytes into the region, which must be free. The next descriptor notifies the receiver. */
   put(link: Link, bytes: Uint8Array): void {
-    this.takenFor = link;
+    this.reservedFor = link;
     if (this.buffer.byteLength < bytes.length) this.buffer.grow(bytes.length);
     new Uint8Array(this.buffer).set(bytes);
   }
 
   /** The thread has copied the batch out. */
   taken(link: Link): void {
-    if (this.takenFor === link) this.takenFor = undefined;
+    if (this.reservedFor === link) this.reservedFor = undefined;
   }
 }

@@ -107,7 +107,7 @@ export class PulseMonitor {
       const beats = this.beatsOf(shard);
       if (beats === monitored.beats) {
         monitored.movedAtMs += missedMs;
-        this.late(monitored, shard, now);
+        this.onLate(monitored, shard, now);
         return;
       }
       if (monitored.isLate) {
@@ -122,7 +122,7 @@ export class PulseMonitor {
     if (this.isStuck && !wasStuck) this.logger.error({}, 'a shard is stuck: heartbeats are suspended until it resumes');
   }
 
-  private late(monitored: MonitoredShard, shard: ThreadIndex, now: number): void {
+  private onLate(monitored: MonitoredShard, shard: ThreadIndex, now: number): void {
     const lateMs = Math.round(now - monitored.movedAtMs!);
     if (monitored.isLate || lateMs <= limits.lateShardMs) return;
     monitored.isLate = true;

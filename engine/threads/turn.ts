@@ -19,8 +19,8 @@ export class Turn {
   private readonly fatal: (error: unknown) => void;
   private readonly pulse: Pulse | undefined;
   private requested = false;
-  private isTaking = false;
-  private readonly run = (): void => this.take();
+  private isRunning = false;
+  private readonly run = (): void => this.runTurn();
 
   constructor(
     mesh: Mesh,
@@ -36,7 +36,7 @@ export class Turn {
     this.defer = defer;
     this.work = work;
     this.fatal = fatal;
-    mesh.onWrote = () => this.ensure();
+    mesh.onWrite = () => this.ensure();
   }
 
   request(): void {
@@ -48,12 +48,12 @@ export class Turn {
 
   /** Requests a turn unless one is running. Use it for work that the running turn will do or report as remaining. */
   ensure(): void {
-    if (!this.isTaking) this.request();
+    if (!this.isRunning) this.request();
   }
 
-  private take(): void {
+  private runTurn(): void {
     this.requested = false;
-    this.isTaking = true;
+    this.isRunning = true;
     this.pulse?.beat();
     this.pulse?.doing(activity.rings);
     try {
@@ -61,7 +61,7 @@ export class Turn {
       const isLeft = this.work();
       // No doorbell signals free ring space, so data that did not fit needs another turn.
       const waiting = this.mesh.publish();
-      this.isTaking = false;
+      this.isRunning = false;
       this.pulse?.doing(activity.waiting);
       if (this.requested) return;
       if (more || isLeft || waiting) {
@@ -71,7 +71,7 @@ export class Turn {
       this.sleeper.prepareToSleep();
       if (this.mesh.hasInbound() || !this.sleeper.sleep()) this.request();
     } catch (error) {
-      this.isTaking = false;
+      this.isRunning = false;
       this.fatal(error);
     }
   }

@@ -14,7 +14,7 @@ import type {
 } from '../protocol/transaction-calls.ts';
 import { describeTransactions, listTransactions } from './describe.ts';
 import { decisionOn, markersOf, producerReply } from './messages.ts';
-import { assertFollows, isEnding, noEpoch, noProducerId, type Transaction } from './transaction.ts';
+import { assertValidTransition, isEnding, noEpoch, noProducerId, type Transaction } from './transaction.ts';
 import type { TransactionRecord } from './transaction-records.ts';
 import { completed, fenced, newTransaction, type TransactionDecision, verifyPartition } from './transitions.ts';
 import type { TransactionConfig, TransactionEntry, WaitableCall } from './types.ts';
@@ -52,14 +52,14 @@ export class TransactionMachine implements Machine {
   private nextAppend = 1;
   private readonly deadlines = new Deadlines();
   private readonly timeouts = new Deadline(() => this.abortTimedOut());
-  private readonly waitDeadline = new Deadline(() => this.refuseLate());
+  private readonly waitDeadline = new Deadline(() => this.failTimedOutCalls());
   private readonly expiry = new Deadline(() => this.expireIds());
   private toExpire: Iterator<TransactionEntry> | null = null;
   private readonly open = new Set<TransactionEntry>();
   private readonly blocked = new Set<TransactionEntry>();
   /** Transactions whose completion could not be written, and will be retried soon. */
   private readonly unrecorded = new Set<TransactionEntry>();
-  private readonly recording = new Deadline(() => this.recordAgain());
+  private readonly retryDeadline = new Deadline(() => this.retryUnrecorded());
   /** Set while commits wait for a backup. */
   private readonly hold = new Deadline(() => this.holdCommits(0));
 
@@ -84,8 +84,8 @@ export class TransactionMachine implements Machine {
     if (value === null) {
       if (known !== undefined) this.forget(known);
     } else if (known === undefined) {
-      this.keep({ id, transaction: value, abortAtMs: Number.POSITIVE_INFINITY, pending: null, waiting: [] });
-    } else this.become(known, value);
+      this.addEntry({ id, transaction: value, abortAtMs: Number.POSITIVE_INFINITY, pending: null, waiting: [] });
+    } else this.transitionTo(known, value);
   }
 
   endTransaction(): void {
@@ -156,7 +156,7 @@ export class TransactionMachine implements Machine {
     if (code === 0) this.tailCommitted(now);
     entry.pending = null;
     if (code === 0 && next === null) this.forget(entry);
-    else if (code === 0) this.become(entry, next!);
+    else if (code === 0) this.transitionTo(entry, next!);
     else if (entry.transaction.epoch === noEpoch && entry.waiting.length === 0) this.forget(entry);
     pending.concluded(appendErrorOf(code));
     if (code === 0 && next !== null && isEnding(next)) this.end(entry);
@@ -183,7 +183,7 @@ export class TransactionMachine implements Machine {
     this.pending.clear();
     for (const { concluded } of pending) concluded(errorCode.NOT_COORDINATOR);
     for (const entry of this.blocked) {
-      for (const { call, waiter } of entry.waiting.splice(0)) this.refuse(call, waiter, errorCode.NOT_COORDINATOR);
+      for (const { call, waiter } of entry.waiting.splice(0)) this.reject(call, waiter, errorCode.NOT_COORDINATOR);
     }
     this.blocked.clear();
   }
@@ -192,7 +192,7 @@ export class TransactionMachine implements Machine {
   private decide(call: WaitableCall, waiter: Waiter, untilMs: number): void {
     const entry = this.entryFor(call);
     if (typeof entry === 'number') {
-      this.refuse(call, waiter, entry);
+      this.reject(call, waiter, entry);
       return;
     }
     if (call.api === 'endTransaction' && call.isCommit && this.hold.atMs !== Number.POSITIVE_INFINITY) {
@@ -210,7 +210,7 @@ export class TransactionMachine implements Machine {
     } else if (decision.kind === 'fence') {
       this.abort(entry, (code) => {
         if (code === 0) this.wait(entry, call, waiter, untilMs);
-        else this.refuse(call, waiter, code);
+        else this.reject(call, waiter, code);
       });
     } else if (decision.errorCode === errorCode.CONCURRENT_TRANSACTIONS && untilMs > this.now.monotonicMs) {
       this.wait(entry, call, waiter, untilMs);
@@ -231,13 +231,13 @@ export class TransactionMachine implements Machine {
     const transaction = newTransaction(call.freshProducerId ?? noProducerId, call.timeoutMs, this.now.wallMs);
     const abortAtMs = Number.POSITIVE_INFINITY;
     const entry: TransactionEntry = { id: call.transactionalId, transaction, abortAtMs, pending: null, waiting: [] };
-    if (call.freshProducerId !== null) this.keep(entry);
+    if (call.freshProducerId !== null) this.addEntry(entry);
     return entry;
   }
 
   private wait(entry: TransactionEntry, call: WaitableCall, waiter: Waiter, untilMs: number): void {
     if (entry.waiting.length >= limits.waitingPerId) {
-      this.refuse(call, waiter, errorCode.CONCURRENT_TRANSACTIONS);
+      this.reject(call, waiter, errorCode.CONCURRENT_TRANSACTIONS);
       return;
     }
     entry.waiting.push({ call, waiter, untilMs });
@@ -264,12 +264,12 @@ export class TransactionMachine implements Machine {
       this.deadlines.set(this.hold, this.now.monotonicMs + holdMs);
   }
 
-  private refuseLate(): void {
+  private failTimedOutCalls(): void {
     const nowMs = this.now.monotonicMs;
     for (const entry of this.blocked) {
       while (entry.waiting.length > 0 && entry.waiting[0]!.untilMs <= nowMs) {
         const { call, waiter } = entry.waiting.shift()!;
-        this.refuse(call, waiter, errorCode.CONCURRENT_TRANSACTIONS);
+        this.reject(call, waiter, errorCode.CONCURRENT_TRANSACTIONS);
       }
       if (entry.waiting.length === 0) this.blocked.delete(entry);
     }
@@ -281,7 +281,7 @@ export class TransactionMachine implements Machine {
     else this.respond(waiter, call.api, producerReply(code, transaction, false));
   }
 
-  private refuse(call: WaitableCall, waiter: Waiter, code: number): void {
+  private reject(call: WaitableCall, waiter: Waiter, code: number): void {
     this.conclude(call, waiter, code, null);
   }
 
@@ -291,7 +291,7 @@ export class TransactionMachine implements Machine {
 
   private record(entry: TransactionEntry, next: Transaction | null, concluded: (code: number) => void): void {
     assert(entry.pending === null, 'transactions: the changes of an id must be recorded one at a time');
-    if (next !== null) assertFollows(entry.transaction, next);
+    if (next !== null) assertValidTransition(entry.transaction, next);
     const id = this.nextAppend;
     this.nextAppend += 1;
     entry.pending = next ?? entry.transaction;
@@ -327,13 +327,13 @@ export class TransactionMachine implements Machine {
     this.record(entry, completed(entry.transaction, this.now.wallMs), (code) => {
       if (code === 0 || !this.isServing) return;
       this.unrecorded.add(entry);
-      if (this.recording.atMs === Number.POSITIVE_INFINITY) {
-        this.deadlines.set(this.recording, this.now.monotonicMs + limits.lookAgainMs);
+      if (this.retryDeadline.atMs === Number.POSITIVE_INFINITY) {
+        this.deadlines.set(this.retryDeadline, this.now.monotonicMs + limits.lookAgainMs);
       }
     });
   }
 
-  private recordAgain(): void {
+  private retryUnrecorded(): void {
     const entries = [...this.unrecorded];
     this.unrecorded.clear();
     for (const entry of entries) this.complete(entry);
@@ -382,9 +382,9 @@ export class TransactionMachine implements Machine {
     this.deadlines.set(this.expiry, monotonicMs + delayMs);
   }
 
-  private keep(entry: TransactionEntry): void {
+  private addEntry(entry: TransactionEntry): void {
     this.entries.set(entry.id, entry);
-    this.become(entry, entry.transaction);
+    this.transitionTo(entry, entry.transaction);
   }
 
   /** If another coordinator began the transaction, only the wall clock shows how long ago that was. */
@@ -394,7 +394,7 @@ export class TransactionMachine implements Machine {
     return monotonicMs + timeoutMs - passedMs;
   }
 
-  private become(entry: TransactionEntry, transaction: Transaction): void {
+  private transitionTo(entry: TransactionEntry, transaction: Transaction): void {
     const hasBegun = transaction.state === 'Ongoing' && entry.transaction.state !== 'Ongoing';
     if (hasBegun) entry.abortAtMs = this.abortTime(transaction);
     entry.transaction = transaction;

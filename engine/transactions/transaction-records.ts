@@ -37,7 +37,7 @@ export function encodeTransactionRecord(
     transactionTimeoutMs: value.timeoutMs,
     transactionStatus: transactionStates.indexOf(value.state),
     // Apache Kafka writes null for a transaction that has not begun.
-    transactionPartitions: value.state === 'Empty' ? null : listed(value.partitions),
+    transactionPartitions: value.state === 'Empty' ? null : toTopicList(value.partitions),
     transactionLastUpdateTimestampMs: BigInt(value.updatedMs),
     transactionStartTimestampMs: BigInt(value.startMs),
   };
@@ -50,7 +50,7 @@ export function encodeTransactionRecord(
   return { key: key.toBytes(), value: writer.toBytes() };
 }
 
-function listed(partitions: TransactionPartitions) {
+function toTopicList(partitions: TransactionPartitions) {
   return [...partitions].map(([topic, indexes]) => ({ topic, partitionIds: [...indexes] }));
 }
 

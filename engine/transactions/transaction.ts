@@ -57,7 +57,7 @@ export function joined(partitions: TransactionPartitions, more: TransactionParti
 }
 
 /** Asserts the invariants of a transition. Violating them would lose a transaction's records or leave them hanging. */
-export function assertFollows(before: Transaction, next: Transaction): void {
+export function assertValidTransition(before: Transaction, next: Transaction): void {
   const isAsPrepared =
     !isEnding(before) || next.state === (before.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort');
   assert(isAsPrepared, 'transactions: a transaction must end as it was prepared');

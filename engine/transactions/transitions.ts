@@ -40,7 +40,7 @@ function changed(transaction: Transaction, changes: Partial<Transaction>, nowMs:
 }
 
 const next = (transaction: Transaction): TransactionDecision => ({ kind: 'next', next: transaction });
-const refuse = (code: number): TransactionDecision => ({ kind: 'response', errorCode: code });
+const reject = (code: number): TransactionDecision => ({ kind: 'response', errorCode: code });
 const needsProducerId: TransactionDecision = { kind: 'needs-producer-id' };
 
 /** A transactional id that has never been used, or whose record has expired. */
@@ -68,7 +68,7 @@ export function decideInit(
   freshProducerId: bigint | null,
   nowMs: number,
 ): TransactionDecision {
-  if (expected !== null && !isKnownProducer(transaction, expected)) return refuse(errorCode.PRODUCER_FENCED);
+  if (expected !== null && !isKnownProducer(transaction, expected)) return reject(errorCode.PRODUCER_FENCED);
   if (transaction.state === 'Ongoing') return { kind: 'fence', next: transaction };
   const { epoch, lastEpoch } = transaction;
   const begin = (changes: Partial<Transaction>): TransactionDecision => {
@@ -87,7 +87,7 @@ export function decideInit(
   // This is a retry after a lost response. No other producer has initialized since, or `lastEpoch` would have been
   // cleared.
   if (expected.epoch === lastEpoch) return begin({});
-  return refuse(errorCode.PRODUCER_FENCED);
+  return reject(errorCode.PRODUCER_FENCED);
 }
 
 function isKnownProducer(transaction: Transaction, expected: ProducerClaim): boolean {
@@ -102,10 +102,10 @@ export function decideAddPartitions(
   clientVersion: number,
   nowMs: number,
 ): TransactionDecision {
-  if (transaction.producerId !== producerId) return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (transaction.epoch !== epoch) return refuse(errorCode.PRODUCER_FENCED);
+  if (transaction.producerId !== producerId) return reject(errorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (transaction.epoch !== epoch) return reject(errorCode.PRODUCER_FENCED);
   const isOpen = transaction.state === 'Ongoing';
-  if (isOpen && contains(transaction.partitions, partitions)) return refuse(errorCode.NONE);
+  if (isOpen && contains(transaction.partitions, partitions)) return reject(errorCode.NONE);
   const startMs = isOpen ? transaction.startMs : nowMs;
   const all = joined(transaction.partitions, partitions);
   return next(changed(transaction, { state: 'Ongoing', partitions: all, startMs, clientVersion }, nowMs));
@@ -121,8 +121,8 @@ export function verifyPartition(
   if (transaction.producerId !== producerId) return errorCode.INVALID_PRODUCER_ID_MAPPING;
   if (transaction.epoch !== epoch) return errorCode.PRODUCER_FENCED;
   if (isEnding(transaction)) return errorCode.CONCURRENT_TRANSACTIONS;
-  const isPart = transaction.partitions.get(topic)?.has(partition) === true;
-  return isPart ? errorCode.NONE : errorCode.TRANSACTION_ABORTABLE;
+  const isPartial = transaction.partitions.get(topic)?.has(partition) === true;
+  return isPartial ? errorCode.NONE : errorCode.TRANSACTION_ABORTABLE;
 }
 
 export interface EndRequest extends ProducerClaim {
@@ -149,10 +149,10 @@ export function decideEnd(
 function decideEndWithoutEpochs(transaction: Transaction, request: EndRequest, nowMs: number): TransactionDecision {
   const { producerId, epoch, isCommit, clientVersion } = request;
   const { state } = transaction;
-  if (transaction.producerId !== producerId) return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (transaction.epoch !== epoch) return refuse(errorCode.PRODUCER_FENCED);
+  if (transaction.producerId !== producerId) return reject(errorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (transaction.epoch !== epoch) return reject(errorCode.PRODUCER_FENCED);
   if (state === 'Ongoing') return next(prepared(transaction, isCommit, clientVersion, noProducerId, nowMs));
-  return refuse(codeOfRepeated(transaction, isCommit));
+  return reject(codeOfRepeated(transaction, isCommit));
 }
 
 /** The error code for a retried EndTxn. */
@@ -174,21 +174,21 @@ function decideEndWithEpochs(
     transaction.previousProducerId === producerId && isEpochExhausted(epoch) && transaction.epoch === 0;
   const isRepeated = isRepeatedOverflow || transaction.epoch === epoch + 1;
   if (transaction.producerId !== producerId && !isRepeatedOverflow)
-    return refuse(errorCode.INVALID_PRODUCER_ID_MAPPING);
+    return reject(errorCode.INVALID_PRODUCER_ID_MAPPING);
   const isCurrent = transaction.epoch === epoch;
   const isComplete = state === 'CompleteCommit' || state === 'CompleteAbort';
   // An older client's EndTxn does not bump the epoch, so that client owns the current epoch and has fenced this one.
   const isOfOther = transaction.clientVersion < versionWithEpochs && clusterVersion >= versionWithEpochs;
-  if (!isCurrent && !(isComplete && isRepeated && !isOfOther)) return refuse(errorCode.PRODUCER_FENCED);
+  if (!isCurrent && !(isComplete && isRepeated && !isOfOther)) return reject(errorCode.PRODUCER_FENCED);
   if (isRepeated) {
     const code = codeOfRepeated(transaction, isCommit);
-    if (code !== errorCode.NONE || transaction.epoch < maxEpoch) return refuse(code);
+    if (code !== errorCode.NONE || transaction.epoch < maxEpoch) return reject(code);
     // The transaction timed out in the last epoch of its producer id. No client may have the epoch that fenced it.
     if (freshProducerId === null) return needsProducerId;
     return next(changed(transaction, { producerId: freshProducerId, epoch: 0, lastEpoch: epoch }, nowMs));
   }
   // An abort without partitions is still recorded, to bump the epoch. A commit without partitions is invalid.
-  if (state !== 'Ongoing' && isCommit) return refuse(errorCode.INVALID_TXN_STATE);
+  if (state !== 'Ongoing' && isCommit) return reject(errorCode.INVALID_TXN_STATE);
   if (isEpochExhausted(transaction.epoch) && freshProducerId === null) return needsProducerId;
   const nextProducerId = isEpochExhausted(transaction.epoch) ? freshProducerId! : noProducerId;
   const started = state === 'Ongoing' ? transaction : { ...transaction, startMs: nowMs };

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../engine/base/clock.ts';
 
-interface Pending {
+interface PendingTimer {
   readonly dueMs: number;
   readonly fire: () => void;
   timer: Timer;
@@ -8,27 +8,27 @@ interface Pending {
 
 /** Wraps a clock so that it can jump ahead. Timers that a jump makes due fire in order. */
 export class AdvancedClock implements Clock {
-  private readonly below: Clock;
-  private readonly pending = new Set<Pending>();
+  private readonly inner: Clock;
+  private readonly pending = new Set<PendingTimer>();
   private offsetMs = 0;
 
   constructor(below: Clock) {
-    this.below = below;
+    this.inner = below;
   }
 
   wallMs(): number {
-    return this.below.wallMs() + this.offsetMs;
+    return this.inner.wallMs() + this.offsetMs;
   }
 
   monotonicMs(): number {
-    return this.below.monotonicMs() + this.offsetMs;
+    return this.inner.monotonicMs() + this.offsetMs;
   }
 
   schedule(delayMs: number, fire: () => void): Timer {
-    const entry: Pending = {
+    const entry: PendingTimer = {
       dueMs: this.monotonicMs() + delayMs,
       fire,
-      timer: this.below.schedule(delayMs, () => this.fire(entry)),
+      timer: this.inner.schedule(delayMs, () => this.fire(entry)),
     };
     this.pending.add(entry);
     return {
@@ -49,12 +49,12 @@ export class AdvancedClock implements Clock {
       if (!this.pending.has(entry)) continue;
       entry.timer.cancel();
       if (entry.dueMs <= nowMs) this.fire(entry);
-      else entry.timer = this.below.schedule(entry.dueMs - nowMs, () => this.fire(entry));
+      else entry.timer = this.inner.schedule(entry.dueMs - nowMs, () => this.fire(entry));
     }
     return true;
   }
 
-  private fire(entry: Pending): void {
+  private fire(entry: PendingTimer): void {
     this.pending.delete(entry);
     entry.fire();
   }

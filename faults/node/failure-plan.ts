@@ -14,7 +14,7 @@ export interface FailurePlan {
 
 type Item = Fields | string;
 
-const failedText = (code: number): string => `${errorMessage(code)} (This error was injected by a fault rule.)`;
+const injectedErrorText = (code: number): string => `${errorMessage(code)} (This error was injected by a fault rule.)`;
 
 export function planFailure(matcher: Matcher, request: Fields, code: number): FailurePlan {
   const { api } = matcher;
@@ -39,7 +39,7 @@ export function planFailure(matcher: Matcher, request: Fields, code: number): Fa
   // The partition itself rejects the batch, so that it holds back the producer's later batches until the retry.
   if (api === 'Produce' && code !== errorCodes.UNKNOWN_SERVER_ERROR) {
     const injectedError = (topic: string, partition: number) =>
-      matcher.isTopic(topic) && matcher.isPartition(partition) ? code : 0;
+      matcher.matchesTopic(topic) && matcher.matchesPartition(partition) ? code : 0;
     return { serve: 'all', injectedError, complete };
   }
   const hasRest = shape.request.some((name) => listIn(kept, name).length > 0);
@@ -55,17 +55,17 @@ function split(matcher: Matcher, shape: ItemizedShape, request: Fields, code: nu
   const failed: Fields[] = [];
   for (const name of shape.request) {
     kept[name] = listIn<Item>(request, name).flatMap((item) => {
-      if (!(shape.of === 'group' ? matcher.isGroup(item) : matcher.isTopic(item))) return [item];
+      if (!(shape.of === 'group' ? matcher.matchesGroup(item) : matcher.matchesTopic(item))) return [item];
       if (shape.partitions === undefined || typeof item === 'string') {
         // Most versions of the group APIs have no error message field.
-        const text = shape.of === 'group' ? {} : { errorMessage: failedText(code) };
+        const text = shape.of === 'group' ? {} : { errorMessage: injectedErrorText(code) };
         failed.push({ ...identityOf(item), errorCode: code, ...text });
         return [];
       }
       const all = listIn<Fields | number>(item, shape.partitions.request);
-      const failing = all.filter((each) => matcher.isPartition(each)).map((each) => failedPartition(each, code));
+      const failing = all.filter((each) => matcher.matchesPartition(each)).map((each) => failedPartition(each, code));
       if (failing.length > 0) failed.push({ ...identityOf(item), [shape.partitions.response]: failing });
-      const rest = all.filter((each) => !matcher.isPartition(each));
+      const rest = all.filter((each) => !matcher.matchesPartition(each));
       return rest.length === 0 ? [] : [{ ...item, [shape.partitions.request]: rest }];
     });
   }
@@ -106,7 +106,9 @@ function replacePartitions(
   if (response.errorCode) return response;
   const field = shape.partitions!.response;
   const served = listIn(response, 'responses').flatMap((topic) => {
-    const partitions = listIn(topic, field).filter((each) => !matcher.isTopic(topic) || !matcher.isPartition(each));
+    const partitions = listIn(topic, field).filter(
+      (each) => !matcher.matchesTopic(topic) || !matcher.matchesPartition(each),
+    );
     return partitions.length === 0 ? [] : [{ ...topic, [field]: partitions }];
   });
   return { ...response, responses: merge(shape, served, failed) };
@@ -116,27 +118,27 @@ type Amend = (matcher: Matcher, response: Fields, code: number) => void;
 
 const amendments: Readonly<Record<string, Amend | undefined>> = {
   Metadata(matcher, response, errorCode) {
-    for (const topic of listIn(response, 'topics').filter((each) => matcher.isTopic(each))) {
+    for (const topic of listIn(response, 'topics').filter((each) => matcher.matchesTopic(each))) {
       if (matcher.rule.partition === undefined) Object.assign(topic, { errorCode, partitions: [] });
       for (const partition of listIn(topic, 'partitions')) {
-        if (matcher.isPartition(partition)) Object.assign(partition, { errorCode, leaderId: -1 });
+        if (matcher.matchesPartition(partition)) Object.assign(partition, { errorCode, leaderId: -1 });
       }
     }
   },
   OffsetFetch(matcher, response, errorCode) {
     const listed = listIn(response, 'groups');
-    const groups = listed.length === 0 ? [response] : listed.filter(({ groupId }) => matcher.isGroup(groupId));
+    const groups = listed.length === 0 ? [response] : listed.filter(({ groupId }) => matcher.matchesGroup(groupId));
     for (const group of groups) {
       if (matcher.rule.topic === undefined) group.errorCode = errorCode;
-      const topics = listIn(group, 'topics').filter((topic) => matcher.isTopic(topic));
+      const topics = listIn(group, 'topics').filter((topic) => matcher.matchesTopic(topic));
       for (const partition of topics.flatMap((topic) => listIn(topic, 'partitions'))) {
-        if (matcher.isPartition(partition)) Object.assign(partition, { errorCode, committedOffset: -1n });
+        if (matcher.matchesPartition(partition)) Object.assign(partition, { errorCode, committedOffset: -1n });
       }
     }
   },
   FindCoordinator(matcher, response, errorCode) {
     const listed = listIn(response, 'coordinators');
-    const found = listed.length === 0 ? [response] : listed.filter(({ key }) => matcher.isGroup(key));
+    const found = listed.length === 0 ? [response] : listed.filter(({ key }) => matcher.matchesGroup(key));
     for (const each of found) Object.assign(each, { errorCode, nodeId: -1, host: '', port: -1 });
   },
 };

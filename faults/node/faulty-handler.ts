@@ -97,7 +97,7 @@ export class FaultyHandler implements ApiHandler {
       if (effect.kind === 'error') {
         return this.failed(body, planFailure(matcher, message, effect.code), codecs, message.acks === 0);
       }
-      if (effect.kind === 'close-connection') return closed;
+      if (effect.kind === 'close-connection') return closeConnection;
       return this.captured(body, ({ exchange }) => exchange.abort('a fault rule dropped the response'));
     }
     return (...args) => this.inner.start(...args);
@@ -123,7 +123,7 @@ export class FaultyHandler implements ApiHandler {
     const finish = (request: Request, frame: Uint8Array): void => {
       const { version, replyHeaderBytes } = request;
       // As in Apache Kafka, an error for an acks=0 producer closes the connection.
-      if (isUnacknowledged) closed(request);
+      if (isUnacknowledged) closeConnection(request);
       else {
         const served = frame.length === 0 ? {} : codecs.response.decode(new Reader(frame, replyHeaderBytes), version);
         request.respondEncoded((writer) => codecs.response.encode(writer, plan.complete(served as Fields), version));
@@ -162,7 +162,7 @@ export class FaultyHandler implements ApiHandler {
   }
 }
 
-function closed({ exchange }: Request): boolean {
+function closeConnection({ exchange }: Request): boolean {
   exchange.abort('a fault rule closed the connection');
   return true;
 }

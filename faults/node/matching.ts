@@ -30,19 +30,19 @@ export class Matcher {
     if (rule.topic === undefined) return true;
     if (!canMatchBy(api, rule.partition === undefined ? 'topic' : 'partition')) return false;
     // Null asks for all topics.
-    return this.topicsOf(request)?.some((topic) => this.isTopic(topic) && this.hasPartition(topic)) ?? true;
+    return this.topicsOf(request)?.some((topic) => this.matchesTopic(topic) && this.hasPartition(topic)) ?? true;
   }
 
   /** `item`: a name, or the part of a message about one topic or config resource. */
-  isTopic(item: Fields | string): boolean {
+  matchesTopic(item: Fields | string): boolean {
     return this.rule.topic === undefined || this.nameOf(item) === this.rule.topic;
   }
 
-  isPartition(partition: Fields | number): boolean {
+  matchesPartition(partition: Fields | number): boolean {
     return this.rule.partition === undefined || indexOf(partition) === this.rule.partition;
   }
 
-  isGroup(group: unknown): boolean {
+  matchesGroup(group: unknown): boolean {
     return this.rule.group === undefined || group === this.rule.group;
   }
 
@@ -58,14 +58,14 @@ export class Matcher {
   private hasPartition(topic: Fields | string): boolean {
     if (this.rule.partition === undefined || this.api === 'Metadata' || typeof topic === 'string') return true;
     const name = this.api === 'OffsetFetch' ? 'partitionIndexes' : itemized[this.api]?.partitions?.request;
-    return listIn<Fields | number>(topic, name ?? 'partitions').some((partition) => this.isPartition(partition));
+    return listIn<Fields | number>(topic, name ?? 'partitions').some((partition) => this.matchesPartition(partition));
   }
 
   private topicsOf(request: Fields): (Fields | string)[] | null {
     const shape = itemized[this.api];
     if (shape !== undefined) return shape.request.flatMap((name) => listIn<Fields | string>(request, name));
     const groups = listIn(request, 'groups');
-    const parts = groups.length === 0 ? [request] : groups.filter(({ groupId }) => this.isGroup(groupId));
+    const parts = groups.length === 0 ? [request] : groups.filter(({ groupId }) => this.matchesGroup(groupId));
     return parts.some(({ topics }) => topics === null) ? null : parts.flatMap((part) => listIn<Fields>(part, 'topics'));
   }
 

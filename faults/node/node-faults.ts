@@ -5,8 +5,8 @@ import type { Shard } from '../../engine/shard/shard.ts';
 import type { ShardEnvironment } from '../../engine/shard/shard-start.ts';
 import { FaultDirectory } from '../fault-directory.ts';
 import { AdvancedClock } from './advanced-clock.ts';
-import { CutNetwork } from './cut-network.ts';
 import { FaultyHandler } from './faulty-handler.ts';
+import { PartitionableNetwork } from './partitionable-network.ts';
 
 /** A delivery cannot be committed while too few replicas are up. */
 const catchUpTimeoutMs = 10_000;
@@ -15,7 +15,7 @@ const pollMs = 2;
 /** Applies a test's faults to one node, all of whose shards run on this thread. */
 export class NodeFaults {
   readonly directory: FaultDirectory;
-  readonly network = new CutNetwork((port) => this.isCut(port));
+  readonly network = new PartitionableNetwork((port) => this.isCut(port));
   private readonly nodeId: number;
   private readonly nodeAt: (port: number) => number | undefined;
   private readonly expiryClock = new AdvancedClock(systemClock);

@@ -5,7 +5,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
-import { neededText } from './query.ts';
+import { requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
 const listedTypes = new Map<string, ListedType>([
@@ -25,7 +25,7 @@ export function accessRoutes(services: ConsoleServices): Route[] {
       query: { of: 'string' },
       summary: 'Why the lists of `topics`, `groups` or `transactions` may be incomplete; empty if they are complete',
       handle: async (call) => {
-        const type = listedTypes.get(neededText(call, 'of'));
+        const type = listedTypes.get(requiredText(call, 'of'));
         if (type === undefined) throw new HttpError(422, 'of must be topics, groups or transactions');
         return listingGaps(await services.client(), type);
       },

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { throwIfError } from '../../client/errors.ts';
 import { loadRates, readLoad } from '../../client/load.ts';

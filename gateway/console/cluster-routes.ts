@@ -31,13 +31,13 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
       method: 'GET',
       path: '/console/api/reassignments',
       summary: 'Ongoing partition reassignments, with the progress of each new replica',
-      handle: async () => moves(await client()),
+      handle: async () => reassignments(await client()),
     },
     {
       method: 'GET',
       path: '/console/api/moves',
       summary: 'Deprecated alias of /console/api/reassignments',
-      handle: async () => moves(await client()),
+      handle: async () => reassignments(await client()),
     },
   ];
 }
@@ -75,7 +75,7 @@ async function overview(client: Client): Promise<object> {
   };
 }
 
-async function moves(client: Client): Promise<object[]> {
+async function reassignments(client: Client): Promise<object[]> {
   const moving = [...(await listReassignments(client)).values()];
   if (moving.length === 0) return [];
   const topics = [...Map.groupBy(moving, ({ topic }) => topic)].map(([topic, own]) => {

@@ -1,6 +1,6 @@
 import { alterConfigs } from '../../client/alter-configs.ts';
 import type { Client } from '../../client/client.ts';
-import { enableKey, takesDeadLetters } from '../../client/dead-letters.ts';
+import { acceptsDeadLetters, enableKey } from '../../client/dead-letters.ts';
 import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { millraceGroupKeys } from '../../engine/metadata/config/definitions.ts';
@@ -8,7 +8,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../http/route.ts';
 import { mapOf, object, text } from '../http/shapes.ts';
-import { neededText } from './query.ts';
+import { requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
 const path = '/console/api/configs';
@@ -27,7 +27,7 @@ export function configRoutes({ client }: ConsoleServices): Route[] {
       path,
       query,
       summary: 'The configs of a topic, broker or group, with their sources and documentation',
-      handle: async (call) => described(await client(), resourceIn(call)),
+      handle: async (call) => describeResource(await client(), resourceIn(call)),
     },
     withBody(object({ value: text }), {
       method: 'PUT',
@@ -35,7 +35,7 @@ export function configRoutes({ client }: ConsoleServices): Route[] {
       query: { ...query, key: 'string' },
       summary: 'Sets a config',
       handle: async (call) => {
-        const set = new Map([[neededText(call, 'key'), (await call.body()).value]]);
+        const set = new Map([[requiredText(call, 'key'), (await call.body()).value]]);
         await setConfigs(await client(), resourceIn(call), set);
         return new Reply(204, null);
       },
@@ -46,7 +46,7 @@ export function configRoutes({ client }: ConsoleServices): Route[] {
       query: { ...query, key: 'string' },
       summary: 'Resets a config to the value that it inherits',
       handle: async (call) => {
-        await alterConfigs(await client(), resourceIn(call), { remove: [neededText(call, 'key')] });
+        await alterConfigs(await client(), resourceIn(call), { remove: [requiredText(call, 'key')] });
         return new Reply(204, null);
       },
     },
@@ -57,7 +57,7 @@ export function configRoutes({ client }: ConsoleServices): Route[] {
       summary: 'Sets the configs of a share group together, and creates its dead-letter topic if that is missing',
       handle: async (call) => {
         const set = new Map(Object.entries((await call.body()).configs));
-        await setUpQueue(await client(), neededText(call, 'name'), set);
+        await setUpQueue(await client(), requiredText(call, 'name'), set);
         return new Reply(204, null);
       },
     }),
@@ -66,15 +66,15 @@ export function configRoutes({ client }: ConsoleServices): Route[] {
 
 /** Throws HttpError. */
 function resourceIn(call: Pick<Call, 'text'>): ConfigResource {
-  const type = neededText(call, 'type');
-  if (type === 'topic' || type === 'group') return { type: resourceType[type], name: neededText(call, 'name') };
+  const type = requiredText(call, 'type');
+  if (type === 'topic' || type === 'group') return { type: resourceType[type], name: requiredText(call, 'name') };
   if (type !== 'broker') throw new HttpError(422, 'type must be topic, broker or group');
   const name = call.text('name') ?? '';
   if (!/^\d{0,9}$/.test(name)) throw new HttpError(422, 'name must be the id of a broker, or empty for all brokers');
   return { type: resourceType.broker, name };
 }
 
-async function described(client: Client, resource: ConfigResource): Promise<object[]> {
+async function describeResource(client: Client, resource: ConfigResource): Promise<object[]> {
   const { type, name } = resource;
   if (type === resourceType.broker && name !== '' && !(await client.admin.nodes()).includes(Number(name)))
     throw new HttpError(404, `Broker ${name} is down or does not exist.`);
@@ -135,7 +135,7 @@ async function setUpQueue(client: Client, name: string, set: ReadonlyMap<string,
 
 async function ensureDeadLetterTopic(client: Client, name: string): Promise<void> {
   if ((await client.admin.findTopic(name)) !== null) {
-    if (await takesDeadLetters(client, name)) return;
+    if (await acceptsDeadLetters(client, name)) return;
     throw new HttpError(
       409,
       `The topic ${name} exists, but does not accept dead letters because it lacks ${enableKey}=true.`,

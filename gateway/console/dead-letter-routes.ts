@@ -1,16 +1,16 @@
 import type { Client } from '../../client/client.ts';
 import { purgeDeadLetters, replayDeadLetters } from '../../client/dead-letter-replay.ts';
 import {
-  type DeadLetter,
+  acceptsDeadLetters,
+  type ConsumedDeadLetter,
   deadLetterTopics,
   enableKey,
   listDeadLetters,
   readDeadLetter,
-  takesDeadLetters,
 } from '../../client/dead-letters.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
-import { flag, listOf, object, optional, whole } from '../http/shapes.ts';
+import { flag, integer, listOf, object, optional } from '../http/shapes.ts';
 import { describedRecord } from '../shared/readable.ts';
 import type { ConsoleServices } from './services.ts';
 import { filledText } from './shapes.ts';
@@ -20,7 +20,7 @@ const lettersOnPage = 100;
 const maxCharacters = 2000;
 
 const replay = object({
-  only: optional(listOf(object({ partition: whole(0), offset: whole(0) }), 1, lettersOnPage)),
+  only: optional(listOf(object({ partition: integer(0), offset: integer(0) }), 1, lettersOnPage)),
   group: optional(filledText),
   again: optional(flag),
   dryRun: optional(flag),
@@ -89,7 +89,7 @@ async function inTopic<T>(
 ): Promise<T> {
   const client = await services.client();
   const topic = call.part('topic');
-  if (await takesDeadLetters(client, topic)) return work(client, topic);
+  if (await acceptsDeadLetters(client, topic)) return work(client, topic);
   throw new HttpError(404, `${topic} is not a dead-letter topic: it does not have ${enableKey}=true`);
 }
 
@@ -103,7 +103,7 @@ async function page(client: Client, topic: string, call: Call): Promise<object> 
   return { letters: letters.map(summaryOf), next };
 }
 
-function summaryOf(letter: DeadLetter): object {
+function summaryOf(letter: ConsumedDeadLetter): object {
   const { partition, offset, timestampMs, source, deliveryCount, replayedMs } = letter;
   const shorten = (text: string | null) => text?.slice(0, maxCharacters) ?? null;
   return {

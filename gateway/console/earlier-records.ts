@@ -1,16 +1,16 @@
 import type { Client } from '../../client/client.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { DescribedRecord } from '../shared/readable.ts';
 import { maxScanMs, type ScanRange, scan } from './scan.ts';
 
 export interface Match {
-  readonly record: DescribedRecord & Pick<ReadRecord, 'isTransactional'>;
+  readonly record: DescribedRecord & Pick<ConsumerRecord, 'isTransactional'>;
   readonly bytes: number;
 }
 
 export interface EarlierSearch {
   /** Returns null for a record that does not match. */
-  readonly match: (record: ReadRecord) => Promise<Match | null>;
+  readonly match: (record: ConsumerRecord) => Promise<Match | null>;
   readonly maxRecords: number;
   readonly maxBytes: number;
 }

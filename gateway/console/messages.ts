@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';
@@ -50,7 +50,7 @@ async function read({ client: connected, payloads }: ConsoleServices, call: Call
   const offline = chosen.filter(({ leader }) => leader < 0).map(({ partition }) => `${topic}-${partition}`);
   const places = chosen.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition }));
   const last = filterText === '' ? limit : maxRecords;
-  const match = async (record: ReadRecord): Promise<Match | null> => {
+  const match = async (record: ConsumerRecord): Promise<Match | null> => {
     const described = await describedRecord(payloads, record, call.flag('readable'));
     if (!filter(described)) return null;
     const original = call.flag('original') && { original: await originalParts(payloads, record, described) };

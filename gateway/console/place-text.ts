@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import type { Place } from '../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../client/list-offsets.ts';
 import { HttpError } from '../http/http-error.ts';
 
 const isoTime = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\d:?\d\d)?)?$/;
@@ -36,7 +36,7 @@ export async function offsetsAt(
   places: readonly TopicPartition[],
   text: string,
 ): Promise<ChosenOffset[]> {
-  const at = (place: Place) => client.admin.offsets(places.map((each) => ({ ...each, at: place })));
+  const at = (place: OffsetSpec) => client.admin.offsets(places.map((each) => ({ ...each, at: place })));
   const timestampMs = timeIn(text);
   const end = Object.hasOwn(ends, text) ? ends[text] : undefined;
   if (end === undefined && timestampMs === undefined && !/^\d{1,15}$/.test(text))

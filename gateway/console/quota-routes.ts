@@ -1,6 +1,6 @@
 import { allQuotas, changeQuotas } from '../../client/quotas.ts';
 import { HttpError } from '../http/http-error.ts';
-import { WrittenNumber } from '../http/json-text.ts';
+import { RawNumber } from '../http/json-text.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
 import { mapOf, nullable, object, type Shape, text } from '../http/shapes.ts';
 import type { ConsoleServices } from './services.ts';
@@ -11,7 +11,7 @@ const path = '/console/api/quotas';
 const limit: Shape<number> = {
   schema: { type: 'number' },
   read: (value, name) => {
-    const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
+    const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber;
     const number = isNumber ? Number(value) : Number.NaN;
     if (!Number.isFinite(number)) throw new HttpError(422, `${name} is not a number`);
     return number;

@@ -1,7 +1,7 @@
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
-import type { Place } from '../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../client/list-offsets.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 
 /** A partition's start and end offsets. */
@@ -20,7 +20,7 @@ export type Ranges = ReadonlyMap<string, Range>;
 export async function rangesOf(client: Client, places: readonly TopicPartition[]): Promise<Ranges> {
   // Brokers refuse a partition that a request names twice.
   const open = await withLeaders(client, [...new Map(places.map((each) => [partitionName(each), each])).values()]);
-  const at = (place: Place) => client.admin.tryOffsets(open.map((each) => ({ ...each, at: place })));
+  const at = (place: OffsetSpec) => client.admin.tryOffsets(open.map((each) => ({ ...each, at: place })));
   const [starts, ends] = await Promise.all([at('earliest'), at('latest')]);
   const ranges = new Map<string, Range>();
   for (const [index, place] of open.entries()) {

@@ -1,8 +1,8 @@
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import type { IsolationLevel } from '../../client/list-offsets.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 
 /** An offset range in a partition. `end` is exclusive. */
 export interface ScanRange extends TopicPartition {
@@ -10,7 +10,7 @@ export interface ScanRange extends TopicPartition {
   readonly end: number;
 }
 
-export interface Scanned {
+export interface ScanResult {
   /** The number of records scanned. */
   readonly count: number;
   /** Whether every range was read to its end. */
@@ -26,9 +26,9 @@ export const maxScanMs = 3000;
 export async function scan(
   client: Client,
   stretches: readonly ScanRange[],
-  take: (record: ReadRecord) => Promise<boolean>,
+  take: (record: ConsumerRecord) => Promise<boolean>,
   isolation: IsolationLevel = 'read_uncommitted',
-): Promise<Scanned> {
+): Promise<ScanResult> {
   const next = new Map(stretches.map((each) => [partitionName(each), each.from]));
   const left = new Set(stretches.filter(({ from, end }) => from < end).map(partitionName));
   const ends = new Map(stretches.map((each) => [partitionName(each), each.end]));

@@ -1,11 +1,11 @@
 import { HttpError } from '../http/http-error.ts';
-import { listOf, object, type Shape, text, whole } from '../http/shapes.ts';
+import { integer, listOf, object, type Shape, text } from '../http/shapes.ts';
 
 /** A partition number or broker ID. */
-export const index = whole(0, 2 ** 31 - 1);
+export const index = integer(0, 2 ** 31 - 1);
 
 /** A list of per-partition offsets, as shown in a preview. */
-export const offsetsByPartition = listOf(object({ partition: whole(0), offset: whole(0) }), 1);
+export const offsetsByPartition = listOf(object({ partition: integer(0), offset: integer(0) }), 1);
 
 export const filledText: Shape<string> = {
   schema: { type: 'string', minLength: 1 },

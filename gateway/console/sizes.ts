@@ -1,4 +1,4 @@
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { mayDescribeCluster } from '../../client/permitted.ts';
 import { readTierStatus } from '../../client/tier-status.ts';

@@ -1,4 +1,4 @@
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { throwIfError } from '../../client/errors.ts';
 import { unreadableTopics } from '../../client/permitted.ts';
@@ -9,7 +9,7 @@ import { hangingAmong } from '../../operations/transactions/find-hanging.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';
-import { neededCount, neededText } from './query.ts';
+import { requiredCount, requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
 const ended = new Set(['Empty', 'CompleteCommit', 'CompleteAbort', 'Dead']);
@@ -31,14 +31,14 @@ export function transactionRoutes({ client }: ConsoleServices): Route[] {
       path,
       query: { id: 'string', startedAtMs: 'integer' },
       summary: 'Aborts the open transaction that began at this time, and fences its producer',
-      handle: async (call) => terminate(await client(), neededText(call, 'id'), neededCount(call, 'startedAtMs')),
+      handle: async (call) => terminate(await client(), requiredText(call, 'id'), requiredCount(call, 'startedAtMs')),
     },
     {
       method: 'GET',
       path: `${path}/hanging`,
       query: { minutes: 'integer', topic: 'string' },
       summary: 'Transactions that have been idle for the given number of minutes, and that no coordinator will end',
-      handle: async (call) => hanging(await client(), call),
+      handle: async (call) => listHanging(await client(), call),
     },
     {
       method: 'DELETE',
@@ -59,8 +59,8 @@ async function terminate(client: Client, id: string, startedAtMs: number): Promi
   return new Reply(204, null);
 }
 
-async function hanging(client: Client, call: Call): Promise<object> {
-  const maxTimeoutMs = neededCount(call, 'minutes') * minuteMs;
+async function listHanging(client: Client, call: Call): Promise<object> {
+  const maxTimeoutMs = requiredCount(call, 'minutes') * minuteMs;
   const name = call.text('topic') ?? '';
   const topics = name === '' ? (await client.admin.listTopics()).visible : [await client.admin.topic(name)];
   const all = topics.flatMap(({ name: topic, partitions }) =>
@@ -91,9 +91,9 @@ async function hanging(client: Client, call: Call): Promise<object> {
  * atomicity.
  */
 async function abortHanging(client: Client, call: Call): Promise<Reply> {
-  const place = { topic: neededText(call, 'topic'), partition: neededCount(call, 'partition') };
-  const startOffset = BigInt(neededCount(call, 'startOffset'));
-  const maxTimeoutMs = neededCount(call, 'minutes') * minuteMs;
+  const place = { topic: requiredText(call, 'topic'), partition: requiredCount(call, 'partition') };
+  const startOffset = BigInt(requiredCount(call, 'startOffset'));
+  const maxTimeoutMs = requiredCount(call, 'minutes') * minuteMs;
   chosenPartitions((await client.admin.topic(place.topic)).partitions, place.partition);
   const found = await hangingAmong(client, [place], { maxTimeoutMs });
   const chosen = found.find(({ producer }) => producer.currentTxnStartOffset === startOffset);

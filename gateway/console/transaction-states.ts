@@ -1,4 +1,4 @@
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { scan } from './scan.ts';

@@ -4,7 +4,7 @@ import { type ScramMechanism, scramMechanism, scramMechanisms } from '../../engi
 import { HttpError } from '../http/http-error.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
 import { object, oneOf, type Shape } from '../http/shapes.ts';
-import { neededText } from './query.ts';
+import { requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 import { filledText } from './shapes.ts';
 
@@ -75,7 +75,7 @@ export function userRoutes({ client }: ConsoleServices): Route[] {
       summary: 'Deletes a user that authenticates with SCRAM',
       query: { name: 'string' },
       handle: async (call) => {
-        const name = neededText(call, 'name');
+        const name = requiredText(call, 'name');
         const connected = await client();
         for (const mechanism of await mechanismsOf(connected, name))
           await alterCredentials(connected, name, { remove: [mechanism] });

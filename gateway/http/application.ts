@@ -1,5 +1,5 @@
 import { Hono } from 'hono';
-import { plainAddress } from '../../engine/base/host-address.ts';
+import { normalizeAddress } from '../../engine/base/host-address.ts';
 import { Caller } from './caller.ts';
 import { BodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';
@@ -65,7 +65,7 @@ export function makeApplication({
         const address = env.incoming?.socket?.remoteAddress;
         const caller = new Caller(
           await accessControl.authorizationOf(req.raw),
-          address === undefined ? null : plainAddress(address),
+          address === undefined ? null : normalizeAddress(address),
         );
         const told = (response: Response): Response => {
           const { status } = response;

@@ -1,4 +1,4 @@
-import { Breaks } from './breaks.ts';
+import { EventLoopYielder } from './event-loop-yielder.ts';
 import { writeJson } from './json-text.ts';
 
 const partLength = 64 * 1024;
@@ -8,7 +8,7 @@ export async function* jsonList<Item>(
   items: readonly Item[],
   describe: (item: Item) => unknown,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const breaks = new Breaks();
+  const breaks = new EventLoopYielder();
   let text = '[';
   for (const [index, item] of items.entries()) {
     text += `${index === 0 ? '' : ','}${writeJson(await describe(item))}`;

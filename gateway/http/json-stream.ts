@@ -24,8 +24,8 @@ class ObjectFinder {
   /** Parts of the object that is being read. */
   #parts: string[] = [];
   #length = 0;
-  #level = 0;
-  #isInText = false;
+  #depth = 0;
+  #isInString = false;
   #isEscaped = false;
 
   constructor(maxLength: number, hold: Hold) {
@@ -37,32 +37,32 @@ class ObjectFinder {
     let from = 0;
     for (let at = 0; at < text.length; at++) {
       const sign = text[at]!;
-      if (this.#isInText) this.#inText(sign);
-      else if (sign === '"' && this.#level > 0) this.#isInText = true;
-      else if (sign === '{' || (sign === '[' && this.#level > 0)) {
-        if (this.#level === 0) from = at;
-        this.#level++;
-      } else if (this.#level === 0) {
+      if (this.#isInString) this.#scanStringChar(sign);
+      else if (sign === '"' && this.#depth > 0) this.#isInString = true;
+      else if (sign === '{' || (sign === '[' && this.#depth > 0)) {
+        if (this.#depth === 0) from = at;
+        this.#depth++;
+      } else if (this.#depth === 0) {
         if (!/[\s,\uFEFF]/.test(sign))
           throw new HttpError(400, `a JSON object is expected, not ${JSON.stringify(sign)}`);
-      } else if ((sign === '}' || sign === ']') && --this.#level === 0) {
+      } else if ((sign === '}' || sign === ']') && --this.#depth === 0) {
         this.#keep(text.slice(from, at + 1));
         yield this.#parts.join('');
         this.#parts = [];
         this.#length = 0;
       }
     }
-    if (this.#level > 0) this.#keep(text.slice(from));
+    if (this.#depth > 0) this.#keep(text.slice(from));
   }
 
   end(): void {
-    if (this.#level > 0) throw new HttpError(400, 'the body ends within a JSON object');
+    if (this.#depth > 0) throw new HttpError(400, 'the body ends within a JSON object');
   }
 
-  #inText(sign: string): void {
+  #scanStringChar(sign: string): void {
     if (this.#isEscaped) this.#isEscaped = false;
     else if (sign === '\\') this.#isEscaped = true;
-    else if (sign === '"') this.#isInText = false;
+    else if (sign === '"') this.#isInString = false;
   }
 
   #keep(part: string): void {

@@ -13,7 +13,7 @@ const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unk
  * A number that JavaScript would not round-trip, such as 1.0, 1e400 or 0.12345678901234567890. It serializes as its
  * original text, and evaluates to the nearest double.
  */
-export class WrittenNumber {
+export class RawNumber {
   readonly text: string;
 
   constructor(text: string) {
@@ -47,7 +47,7 @@ export interface ValueLimit {
 
 /**
  * Parses JSON with lossless numbers. Integers beyond 2^53 become bigints, and other numbers that would not round-trip
- * become `WrittenNumber`s. See `withPlainNumbers` for code that needs plain numbers. Throws HttpError.
+ * become `RawNumber`s. See `withPlainNumbers` for code that needs plain numbers. Throws HttpError.
  */
 export function readJsonText(
   text: string,
@@ -59,7 +59,7 @@ export function readJsonText(
     counted?.(valueCount);
   }
   try {
-    return careful.test(text) ? parseKeepingNumbers(text) : JSON.parse(text);
+    return careful.test(text) ? parseWithRawNumbers(text) : JSON.parse(text);
   } catch (error) {
     throw new HttpError(400, `${what} is not JSON: ${(error as Error).message}`);
   }
@@ -70,7 +70,7 @@ const numberMark = randomUUID().slice(-12);
 const quoteOrNumber = /"|-?\d[\d.eE+-]*/g;
 
 /** A reviver would see each number's source too, but it takes microseconds for every value, and more for nested ones. */
-function parseKeepingNumbers(text: string): unknown {
+function parseWithRawNumbers(text: string): unknown {
   // This also refuses invalid numbers, and numbers in place of names.
   const plain: unknown = JSON.parse(text);
   const parts: string[] = [];
@@ -78,27 +78,27 @@ function parseKeepingNumbers(text: string): unknown {
   quoteOrNumber.lastIndex = 0;
   for (let found = quoteOrNumber.exec(text); found !== null; found = quoteOrNumber.exec(text)) {
     const [source] = found;
-    if (source === '"') quoteOrNumber.lastIndex = endOfText(text, found.index) + 1;
+    if (source === '"') quoteOrNumber.lastIndex = endOfString(text, found.index) + 1;
     else if (source !== '-0' && String(Number(source)) !== source) {
       parts.push(text.slice(from, found.index), `"${numberMark}${source}"`);
       from = quoteOrNumber.lastIndex;
     }
   }
-  return from === 0 ? plain : withKeptNumbers(JSON.parse(parts.join('') + text.slice(from)));
+  return from === 0 ? plain : withRawNumbers(JSON.parse(parts.join('') + text.slice(from)));
 }
 
 /** Parsing a bigint with millions of digits takes seconds, and no schema type needs more digits than this. */
 const wholeNumber = /^-?\d{1,40}$/;
 
 /** Replaces the marked strings in place. */
-function withKeptNumbers(value: unknown): unknown {
+function withRawNumbers(value: unknown): unknown {
   if (typeof value === 'string' && value.startsWith(numberMark)) {
     const source = value.slice(numberMark.length);
-    return wholeNumber.test(source) ? BigInt(source) : new WrittenNumber(source);
+    return wholeNumber.test(source) ? BigInt(source) : new RawNumber(source);
   }
   if (typeof value !== 'object' || value === null) return value;
   const parts = value as Record<string | number, unknown>;
-  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) parts[key] = withKeptNumbers(parts[key]);
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) parts[key] = withRawNumbers(parts[key]);
   return value;
 }
 
@@ -114,12 +114,12 @@ export function writeJson(value: unknown, indent?: number): string {
 }
 
 /**
- * The value with numbers and bigints in place of each `WrittenNumber`. Throws HttpError for numbers that are too large for
+ * The value with numbers and bigints in place of each `RawNumber`. Throws HttpError for numbers that are too large for
  * JavaScript, such as 1e400.
  */
 export function withPlainNumbers(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  if (value instanceof WrittenNumber) {
+  if (value instanceof RawNumber) {
     const number = Number(value);
     if (!Number.isFinite(number)) throw new HttpError(400, `the number ${value.text.slice(0, 100)} is too large`);
     return number;
@@ -134,7 +134,7 @@ function countValues(text: string, what: string, maxValues: number): number {
   let count = 1;
   for (let at = 0; at < text.length && count <= maxValues; at++) {
     const sign = text[at]!;
-    if (sign === '"') at = endOfText(text, at);
+    if (sign === '"') at = endOfString(text, at);
     else if (sign === ',') count++;
     else if (sign === ']' || sign === '}') level--;
     else if (sign === '[' || sign === '{') {
@@ -147,7 +147,7 @@ function countValues(text: string, what: string, maxValues: number): number {
 }
 
 /** The index of the closing quote of the string that starts at `start`. */
-function endOfText(json: string, start: number): number {
+function endOfString(json: string, start: number): number {
   for (let end = json.indexOf('"', start + 1); end >= 0; end = json.indexOf('"', end + 1)) {
     let before = end;
     while (json[before - 1] === '\\') before--;

@@ -9,7 +9,7 @@ export function openApiOf(routes: readonly Route[], version: string): object {
   for (const route of routes) {
     const path = route.path.replace(named, '{$1}');
     const methods = paths.get(path) ?? {};
-    methods[route.method.toLowerCase()] = described(route);
+    methods[route.method.toLowerCase()] = describeRoute(route);
     paths.set(path, methods);
   }
   const info = {
@@ -20,7 +20,7 @@ export function openApiOf(routes: readonly Route[], version: string): object {
   return { openapi: '3.1.0', info, paths: Object.fromEntries(paths) };
 }
 
-function described({ path, summary, query = {}, body, bodyTypes }: Route): object {
+function describeRoute({ path, summary, query = {}, body, bodyTypes }: Route): object {
   const inPath = [...path.matchAll(named)].map(([, name]) => {
     return { name, in: 'path', required: true, schema: { type: 'string' } };
   });
@@ -28,12 +28,12 @@ function described({ path, summary, query = {}, body, bodyTypes }: Route): objec
   return {
     summary,
     parameters: [...inPath, ...inQuery],
-    ...(body !== undefined && { requestBody: describedBody(body, bodyTypes) }),
+    ...(body !== undefined && { requestBody: describeBody(body, bodyTypes) }),
     responses: { default: { description: 'JSON; errors have error_code and message' } },
   };
 }
 
-function describedBody(
+function describeBody(
   { schema, isOptional }: NonNullable<Route['body']>,
   types: readonly string[] = ['application/json'],
 ): object {

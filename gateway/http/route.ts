@@ -34,7 +34,7 @@ export function withBody<Body>(body: Shape<Body>, route: RouteParts<Body>): Rout
   return { ...route, body };
 }
 
-export function isChange({ method, onlyReads }: Route): boolean {
+export function isMutating({ method, onlyReads }: Route): boolean {
   return method !== 'GET' && onlyReads !== true;
 }
 

@@ -3,7 +3,7 @@ import { createServer, type Server as EncryptedServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
 import { isLoopback } from '../../engine/base/host-address.ts';
-import { namesThisMachine } from '../../engine/io/net/loopback.ts';
+import { isAllowedHost } from '../../engine/io/net/loopback.ts';
 import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
 import type { HttpHandler } from './application.ts';
 import { type CertificateSource, followCertificates, httpsOptions } from './certificates.ts';
@@ -54,7 +54,7 @@ export async function listen(
 ): Promise<HttpService> {
   const { allowed, isOpen } = hosts;
   const isLocal = isLoopback(host) || isOpen;
-  const encryption = isEncrypted === true ? await encryptionOf(certificates) : undefined;
+  const encryption = isEncrypted === true ? await tlsOptionsOf(certificates) : undefined;
   const server = createAdaptorServer({
     fetch: (request, env) => rejectCrossSite(request, isLocal, allowed) ?? respond(request, env.incoming),
     // Node's own `Response` wraps every string in a stream, which takes longer than most handlers.
@@ -88,7 +88,7 @@ export async function listen(
   });
 }
 
-async function encryptionOf(certificates: CertificateSource | undefined): Promise<object> {
+async function tlsOptionsOf(certificates: CertificateSource | undefined): Promise<object> {
   const material = await certificates?.load();
   if (material === undefined || material.key === null)
     throw new KeyStoreError(
@@ -106,15 +106,15 @@ function rejectCrossSite(
   isLocal: boolean,
   allowed: readonly string[],
 ): Response | undefined {
-  if (isLocal && !namesThisMachine(headers.get('host') ?? undefined, allowed)) {
-    return refused(
+  if (isLocal && !isAllowedHost(headers.get('host') ?? undefined, allowed)) {
+    return errorResponse(
       421,
       "this host name is not allowed: add it to millrace.http.allowed.hosts in the node's properties",
     );
   }
   const isSafe = method === 'GET' || method === 'HEAD' || method === 'OPTIONS';
   if (isLocal ? isFromOtherOrigin(headers, allowed) : !isSafe && isFromOtherSite(headers))
-    return refused(403, 'cross-site requests are refused');
+    return errorResponse(403, 'cross-site requests are refused');
   return undefined;
 }
 
@@ -132,6 +132,6 @@ function isFromOtherOrigin(headers: Headers, allowed: readonly string[] = []): b
   return page === null || (page.host !== headers.get('host') && !allowed.includes(page.hostname));
 }
 
-function refused(status: number, message: string): Response {
+function errorResponse(status: number, message: string): Response {
   return Response.json({ error_code: status, message }, { status });
 }

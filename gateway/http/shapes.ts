@@ -1,5 +1,5 @@
 import { HttpError } from './http-error.ts';
-import { WrittenNumber, writeJson } from './json-text.ts';
+import { RawNumber, writeJson } from './json-text.ts';
 
 /**
  * The expected shape of a JSON value in a request. The same shape validates a body and documents it in `/openapi.json`,
@@ -33,7 +33,7 @@ export function object<Known extends Fields>(
       additionalProperties: false,
     },
     read: (value, name) => {
-      if (!isObject(value)) return refuse(value, name, 'an object');
+      if (!isObject(value)) return throwInvalidField(value, name, 'an object');
       for (const given of Object.keys(value)) {
         if (!Object.hasOwn(fields, given)) throw new HttpError(422, `Unrecognized field: ${given.slice(0, 100)}`);
       }
@@ -58,7 +58,7 @@ export function mapOf<Value>(values: Shape<Value>): Shape<Readonly<Record<string
   return {
     schema: { type: 'object', additionalProperties: values.schema },
     read: (value, name) => {
-      if (!isObject(value)) return refuse(value, name, 'an object');
+      if (!isObject(value)) return throwInvalidField(value, name, 'an object');
       return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, values.read(each, key)]));
     },
   };
@@ -69,7 +69,7 @@ export function listOf<Item>(items: Shape<Item>, min = 0, max = Number.MAX_SAFE_
   return {
     schema: { type: 'array', items: items.schema, ...limits },
     read: (value, name) => {
-      if (!Array.isArray(value)) return refuse(value, name, 'a list');
+      if (!Array.isArray(value)) return throwInvalidField(value, name, 'a list');
       if (value.length < min || value.length > max)
         throw new HttpError(422, `${name} must have ${min} to ${max} items, not ${value.length}`);
       return value.map((each) => items.read(each, name));
@@ -101,8 +101,8 @@ export function nullable<Value>(shape: Shape<Value>): Shape<Value | null> {
   };
 }
 
-export const text = plain({ type: 'string' }, 'a text', (value): value is string => typeof value === 'string');
-export const flag = plain(
+export const text = primitive({ type: 'string' }, 'a text', (value): value is string => typeof value === 'string');
+export const flag = primitive(
   { type: 'boolean' },
   'true or false',
   (value): value is boolean => typeof value === 'boolean',
@@ -111,20 +111,20 @@ export const flag = plain(
 /** Any JSON value, including null. */
 export const anything: Shape<unknown> = {
   schema: {},
-  read: (value, name) => (value === undefined ? refuse(value, name, 'a value') : value),
+  read: (value, name) => (value === undefined ? throwInvalidField(value, name, 'a value') : value),
 };
 
 /** A string. Numbers and booleans are converted, to allow configs such as `"value": 5000`. */
 export const scalar: Shape<string> = {
   schema: { type: ['string', 'number', 'boolean'] },
   read: (value, name) => {
-    const isText = ['string', 'number', 'bigint', 'boolean'].includes(typeof value) || value instanceof WrittenNumber;
-    return isText ? String(value) : refuse(value, name, 'a text');
+    const isText = ['string', 'number', 'bigint', 'boolean'].includes(typeof value) || value instanceof RawNumber;
+    return isText ? String(value) : throwInvalidField(value, name, 'a text');
   },
 };
 
 /** An integer, by default within the safe 53-bit range. */
-export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): Shape<number> {
+export function integer(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): Shape<number> {
   const limits = {
     ...(min > Number.MIN_SAFE_INTEGER && { minimum: min }),
     ...(max < Number.MAX_SAFE_INTEGER && { maximum: max }),
@@ -134,20 +134,20 @@ export function whole(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEG
     schema: { type: 'integer', ...limits },
     read: (value, name) => {
       // 5.0 counts as an integer.
-      const number = value instanceof WrittenNumber ? Number(value) : value;
+      const number = value instanceof RawNumber ? Number(value) : value;
       const isWhole = Number.isSafeInteger(number) && (number as number) >= min && (number as number) <= max;
-      return isWhole ? (number as number) : refuse(value, name, expected);
+      return isWhole ? (number as number) : throwInvalidField(value, name, expected);
     },
   };
 }
 
 /** Partition numbers, broker IDs and schema IDs. */
-export const int32 = whole(-(2 ** 31), 2 ** 31 - 1);
+export const int32 = integer(-(2 ** 31), 2 ** 31 - 1);
 
 /** One of these words. */
 export function oneOf<const Word extends string>(...words: readonly Word[]): Shape<Word> {
   const isWord = (value: unknown): value is Word => words.includes(value as Word);
-  return plain({ type: 'string', enum: words }, `one of ${words.join(', ')}`, isWord);
+  return primitive({ type: 'string', enum: words }, `one of ${words.join(', ')}`, isWord);
 }
 
 /** A date-time with a zone, or a UTC date, converted to milliseconds. */
@@ -156,24 +156,26 @@ export const time: Shape<number> = {
   read: (value, name) => {
     const isTime = typeof value === 'string' && timeText.test(value);
     const milliseconds = isTime ? Date.parse(value) : Number.NaN;
-    return Number.isNaN(milliseconds) ? refuse(value, name, 'a time such as 2026-12-24T03:30:00Z') : milliseconds;
+    return Number.isNaN(milliseconds)
+      ? throwInvalidField(value, name, 'a time such as 2026-12-24T03:30:00Z')
+      : milliseconds;
   },
 };
 
 const timeText = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
 
-function plain<Value>(
+function primitive<Value>(
   schema: Shape<Value>['schema'],
   expected: string,
   isValue: (value: unknown) => value is Value,
 ): Shape<Value> {
-  return { schema, read: (value, name) => (isValue(value) ? value : refuse(value, name, expected)) };
+  return { schema, read: (value, name) => (isValue(value) ? value : throwInvalidField(value, name, expected)) };
 }
 
 /** A separate class, because some APIs use a different error code for a missing field. */
 export class MissingField extends HttpError {}
 
-function refuse(value: unknown, name: string, expected: string): never {
+function throwInvalidField(value: unknown, name: string, expected: string): never {
   if (value === undefined || value === null) throw new MissingField(422, `${name} is missing: it must be ${expected}`);
   throw new HttpError(400, `${name} must be ${expected}, not ${writeJson(value).slice(0, 100)}`);
 }
@@ -194,5 +196,5 @@ function rangeText(min: number, max: number): string {
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof WrittenNumber);
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof RawNumber);
 }

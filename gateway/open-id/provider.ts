@@ -49,7 +49,7 @@ export class OpenIdProvider {
   /** The authorization URL, which redirects back to `returnTo`. */
   async loginPage({ state, nonce, verifier }: LoginChecks, returnTo: URL): Promise<URL> {
     const { buildAuthorizationUrl, calculatePKCECodeChallenge } = await loadClient();
-    return buildAuthorizationUrl(await this.configured(), {
+    return buildAuthorizationUrl(await this.getConfiguration(), {
       redirect_uri: returnTo.href,
       scope: this.settings.scope,
       state,
@@ -63,29 +63,29 @@ export class OpenIdProvider {
   async tokensFor(response: URL, { state, nonce, verifier }: LoginChecks): Promise<OpenIdTokens> {
     const { authorizationCodeGrant } = await loadClient();
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
-    const configuration = await this.configured();
-    return tokensIn(await this.asClient(() => authorizationCodeGrant(configuration, response, checks)));
+    const configuration = await this.getConfiguration();
+    return tokensIn(await this.withClientAuth(() => authorizationCodeGrant(configuration, response, checks)));
   }
 
   async renewed(refreshToken: string): Promise<OpenIdTokens> {
     const { refreshTokenGrant } = await loadClient();
-    const configuration = await this.configured();
-    const response = await this.asClient(() => refreshTokenGrant(configuration, refreshToken));
+    const configuration = await this.getConfiguration();
+    const response = await this.withClientAuth(() => refreshTokenGrant(configuration, refreshToken));
     return tokensIn({ refresh_token: refreshToken, ...response });
   }
 
   /** Does nothing if the provider has no revocation endpoint (RFC 7009). */
   async revoke(refreshToken: string): Promise<void> {
     const { tokenRevocation } = await loadClient();
-    const configuration = await this.configured();
+    const configuration = await this.getConfiguration();
     if (configuration.serverMetadata().revocation_endpoint === undefined) return;
-    await this.asClient(() => tokenRevocation(configuration, refreshToken, { token_type_hint: 'refresh_token' }));
+    await this.withClientAuth(() => tokenRevocation(configuration, refreshToken, { token_type_hint: 'refresh_token' }));
   }
 
   /** The provider's end-session URL, or null if it has none. */
   async logOutPage(returnTo: URL): Promise<URL | null> {
     const { buildEndSessionUrl } = await loadClient();
-    const configuration = await this.configured();
+    const configuration = await this.getConfiguration();
     if (configuration.serverMetadata().end_session_endpoint === undefined) return null;
     return buildEndSessionUrl(configuration, { post_logout_redirect_uri: returnTo.href });
   }
@@ -100,21 +100,21 @@ export class OpenIdProvider {
   }
 
   /** A provider may register each client for one of the two methods, so the other one is tried after a rejection. */
-  private async asClient<Response>(request: () => Promise<Response>): Promise<Response> {
+  private async withClientAuth<Response>(request: () => Promise<Response>): Promise<Response> {
     try {
       return await request();
     } catch (error) {
-      if (this.isSecretInBody === undefined || !isClientRefused(error)) return refused(error as Error);
+      if (this.isSecretInBody === undefined || !isClientRefused(error)) return throwProviderError(error as Error);
       this.isSecretInBody = !this.isSecretInBody;
-      return request().catch(refused);
+      return request().catch(throwProviderError);
     }
   }
 
   /** Runs discovery once. A failure is retried by the next caller. */
-  private configured(): Promise<Configuration> {
+  private getConfiguration(): Promise<Configuration> {
     this.configuration ??= this.discover().catch((error: Error) => {
       this.configuration = null;
-      return refused(error);
+      return throwProviderError(error);
     });
     return this.configuration;
   }
@@ -138,7 +138,7 @@ function isClientRefused(error: unknown): boolean {
   return code === 'invalid_client' || code === 'unauthorized_client' || status === 401;
 }
 
-function refused(error: Error & { cause?: unknown; error?: string; error_description?: string }): never {
+function throwProviderError(error: Error & { cause?: unknown; error?: string; error_description?: string }): never {
   const cause = error.cause instanceof Error ? `: ${error.cause.message}` : '';
   const reason = error.error === undefined ? `${error.message}${cause}` : (error.error_description ?? error.error);
   throw new HttpError(50201, `the login at the OpenID provider failed: ${reason}`);
@@ -154,14 +154,14 @@ interface TokenResponse {
 /** Brokers validate JWTs. Some providers issue opaque access tokens, but the ID token is always a JWT. */
 function tokensIn(response: TokenResponse): OpenIdTokens {
   const { access_token: access, id_token: id, refresh_token: refreshToken = null, expires_in: seconds } = response;
-  const ofAccess = endOf(access);
+  const ofAccess = expiryOf(access);
   const token = ofAccess === undefined && id !== undefined ? id : access;
-  const endsAtMs = endOf(token) ?? Date.now() + (seconds === undefined ? usualLifeMs : seconds * 1000);
+  const endsAtMs = expiryOf(token) ?? Date.now() + (seconds === undefined ? usualLifeMs : seconds * 1000);
   return { token, endsAtMs, refreshToken };
 }
 
 /** The token's expiry, or undefined if it is not a JWT or has no `exp`. */
-function endOf(token: string): number | undefined {
+function expiryOf(token: string): number | undefined {
   try {
     const { exp } = decodeJwt(token);
     return exp === undefined ? undefined : exp * 1000;

@@ -38,11 +38,11 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       handle: withFailurePage(home, async (call) => {
         const returnTo = addressOf(call, returnPath);
         const { state, page } = await sessions.begin(
-          ownPage(call.text('next') ?? '', addressOf(call, '/')),
+          safeRedirectTarget(call.text('next') ?? '', addressOf(call, '/')),
           returnTo,
           Caller.current!.owner,
         );
-        return movedTo(page.href, cookie(stateCookie, state, addressOf(call, '/')));
+        return redirectTo(page.href, cookie(stateCookie, state, addressOf(call, '/')));
       }),
     },
     {
@@ -53,7 +53,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       handle: withFailurePage(home, async (call) => {
         const { searchParams } = new URL(call.request.url);
         const { session, next } = await sessions.finish(searchParams, cookieOf(call.request, stateCookie), checkToken);
-        return movedTo(next, cookie(sessionCookie, session, addressOf(call, '/')));
+        return redirectTo(next, cookie(sessionCookie, session, addressOf(call, '/')));
       }),
     },
     {
@@ -81,7 +81,7 @@ export async function authorizationOfSession(request: Request, sessions: OpenIdS
 }
 
 /** Restricts a redirect target to this console. */
-function ownPage(next: string, base: URL): string {
+function safeRedirectTarget(next: string, base: URL): string {
   const page = URL.parse(next, base.href);
   const path = page?.origin === base.origin ? `${page.pathname}${page.search}${page.hash}` : '';
   // A normalized path can start with two slashes, which browsers interpret as a host (RFC 9700, 4.11).
@@ -89,7 +89,7 @@ function ownPage(next: string, base: URL): string {
   return isOwn && path.length <= maxNextLength ? path : base.pathname;
 }
 
-function movedTo(address: string, setCookie: string): Reply {
+function redirectTo(address: string, setCookie: string): Reply {
   return new Reply(302, null, { Location: address, 'Set-Cookie': setCookie, 'Cache-Control': 'no-store' });
 }
 

@@ -89,13 +89,13 @@ export class OpenIdSessions {
     const session = this.sessions.get(name);
     if (session === undefined) return null;
     const nowMs = this.now();
-    if (nowMs - session.usedAtMs > idleMs) return this.ended(name);
+    if (nowMs - session.usedAtMs > idleMs) return this.endSession(name);
     // Reinsert the session to keep the Map in LRU order.
     this.sessions.delete(name);
     this.sessions.set(name, session);
     session.usedAtMs = nowMs;
     if (nowMs > session.tokens.endsAtMs - renewalMs) await this.renew(session);
-    return this.now() < session.tokens.endsAtMs ? session.tokens.token : this.ended(name);
+    return this.now() < session.tokens.endsAtMs ? session.tokens.token : this.endSession(name);
   }
 
   /** Returns whether the session existed. Rejects if token revocation fails, but the session ends regardless. */
@@ -108,7 +108,7 @@ export class OpenIdSessions {
     return true;
   }
 
-  private ended(name: string): null {
+  private endSession(name: string): null {
     this.sessions.delete(name);
     return null;
   }

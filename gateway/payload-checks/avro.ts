@@ -11,17 +11,17 @@ export function avroValidator(schema: AvroSchema): PayloadValidator {
   // Serializers write top-level bytes without a length prefix.
   if (schema.kind === 'bytes') return () => null;
   return (content) => {
-    const walk = new AvroWalk(content);
+    const walk = new AvroWalker(content);
     return reasonOf(() => walk.all(schema));
   };
 }
 
-class AvroWalk {
+class AvroWalker {
   private readonly bytes: Buffer;
   private at = 0;
   /** The current field at each level, for error messages. */
   private readonly fields: (AvroField | null)[] = [];
-  private level = 0;
+  private depth = 0;
 
   constructor(bytes: Buffer) {
     this.bytes = bytes;
@@ -73,18 +73,18 @@ class AvroWalk {
   }
 
   private nested(schema: Extract<AvroSchema, { kind: 'record' | 'array' | 'map' | 'union' }>): void {
-    if (++this.level > maxLevels) throw this.violation(`it has more than ${maxLevels} levels`);
-    const { fields, level } = this;
-    fields[level] = null;
+    if (++this.depth > maxLevels) throw this.violation(`it has more than ${maxLevels} levels`);
+    const { fields, depth } = this;
+    fields[depth] = null;
     if (schema.kind === 'union') this.value(this.oneOf(schema.branches, 'branch'));
     else if (schema.kind === 'record') {
       for (const field of schema.fields) {
-        fields[level] = field;
+        fields[depth] = field;
         this.value(field.type);
       }
     } else if (schema.kind === 'array') this.blocks(schema.items, false);
     else this.blocks(schema.values, true);
-    this.level--;
+    this.depth--;
   }
 
   private blocks(schema: AvroSchema, isMap: boolean): void {
@@ -141,7 +141,7 @@ class AvroWalk {
 
   /** Builds an error that includes the field path. */
   private violation(reason: string): SchemaViolation {
-    const names = this.fields.slice(1, this.level + 1).flatMap((field) => field?.name ?? []);
+    const names = this.fields.slice(1, this.depth + 1).flatMap((field) => field?.name ?? []);
     return new SchemaViolation(names.length === 0 ? reason : `${names.join('.')}: ${reason}`);
   }
 }

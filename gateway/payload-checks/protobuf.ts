@@ -41,11 +41,11 @@ export function protobufValidator(messageAt: (path: readonly number[]) => DescMe
   const layouts = new Map<DescMessage, Layout>();
   return (content, indexes) =>
     reasonOf(() => {
-      const place = new Walk(indexes ?? content);
+      const place = new ProtobufWalker(indexes ?? content);
       const path = indexes?.length === 0 ? [0] : place.path();
       const type = messageAt(path);
       if (type === undefined) throw new SchemaViolation(`the schema has no message ${path.join('.')}`);
-      const walk = indexes === null ? place : new Walk(content);
+      const walk = indexes === null ? place : new ProtobufWalker(content);
       walk.message(layoutOf(type, layouts), content.length, 0);
     });
 }
@@ -91,7 +91,7 @@ function scalarLayout(type: ScalarType): FieldLayout {
   return { name: '', wire: wireOf[type] ?? wire.varint, isRepeated: false, isRequired: false, isText, message: null };
 }
 
-class Walk {
+class ProtobufWalker {
   private readonly bytes: Buffer;
   private at = 0;
 
@@ -132,30 +132,30 @@ class Walk {
     if (sort !== expected) {
       const isPacked = sort === wire.sized && isRepeated && message === null;
       if (!isPacked) throw new SchemaViolation(`field ${name} is encoded as another type`);
-      this.packed(name, expected, this.sized(end));
+      this.packed(name, expected, this.delimitedEnd(end));
     } else if (expected === wire.groupStart) this.message(message!, end, level + 1, number);
     else if (expected === wire.sized) {
-      const valueEnd = this.sized(end);
+      const valueEnd = this.delimitedEnd(end);
       if (message !== null) this.message(message, valueEnd, level + 1);
       else if (isText) checkText(this.bytes, this.at, valueEnd);
       this.at = valueEnd;
-    } else this.plain(expected, end);
+    } else this.skipScalar(expected, end);
   }
 
   /** Walks a packed repeated field. */
   private packed(name: string, sort: number, end: number): void {
-    while (this.at < end) this.plain(sort, end);
+    while (this.at < end) this.skipScalar(sort, end);
     if (this.at !== end) throw new SchemaViolation(`field ${name} ends too early`);
   }
 
   private unknown(number: number, sort: number, end: number, level: number): void {
     if (sort === wire.groupStart) this.message(nothingKnown, end, level + 1, number);
-    else if (sort === wire.sized) this.at = this.sized(end);
-    else if (sort === wire.varint || sort === wire.eightBytes || sort === wire.fourBytes) this.plain(sort, end);
+    else if (sort === wire.sized) this.at = this.delimitedEnd(end);
+    else if (sort === wire.varint || sort === wire.eightBytes || sort === wire.fourBytes) this.skipScalar(sort, end);
     else throw new SchemaViolation(`field ${number} has no valid encoding`);
   }
 
-  private plain(sort: number, end: number): void {
+  private skipScalar(sort: number, end: number): void {
     if (sort === wire.varint) this.varint(end);
     else {
       this.at += sort === wire.eightBytes ? 8 : 4;
@@ -164,7 +164,7 @@ class Walk {
   }
 
   /** The end of a length-delimited field. */
-  private sized(end: number): number {
+  private delimitedEnd(end: number): number {
     const size = this.varint(end);
     if (size > end - this.at) throw new SchemaViolation('unexpected end of data');
     return this.at + size;

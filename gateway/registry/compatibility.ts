@@ -1,4 +1,4 @@
-import { type Incompatibility, type ParsedSchema, Steps, tooDeep } from './schema-format.ts';
+import { type Incompatibility, type ParsedSchema, StepBudget, tooDeep } from './schema-format.ts';
 import type { CompatibilityLevel } from './types.ts';
 
 export interface OlderSchema {
@@ -14,7 +14,7 @@ export function incompatibilities(
   level: CompatibilityLevel,
   schema: ParsedSchema,
   older: readonly OlderSchema[],
-  steps = new Steps(),
+  steps = new StepBudget(),
   isLenient = false,
 ): string[] {
   if (level === 'NONE') return [];
@@ -34,7 +34,7 @@ function reasonsBetween(
   level: CompatibilityLevel,
   schema: ParsedSchema,
   older: ParsedSchema,
-  steps: Steps,
+  steps: StepBudget,
   isLenient: boolean,
 ): Incompatibility[] {
   if (schema.schemaType !== older.schemaType)

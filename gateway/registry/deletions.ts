@@ -22,10 +22,10 @@ export class Deletions {
     const active = all.filter(({ deleted }) => !deleted);
     if (all.length === 0) throw refused.subjectNotFound(subject);
     if (active.length === 0 && !isPermanent) throw refused.subjectDeleted(subject);
-    this.settings.refuseReadOnly(subject);
+    this.settings.requireWritable(subject);
     const versions = isPermanent ? all : active;
     for (const { version } of versions)
-      this.refuseReferenced(subject, version, (each) => each.subject !== subject && (isPermanent || !each.deleted));
+      this.requireUnreferenced(subject, version, (each) => each.subject !== subject && (isPermanent || !each.deleted));
     const response = versions.map(({ version }) => version);
     if (!isPermanent) return { records: [{ kind: 'deleteSubject', subject, version: response.at(-1)! }], response };
     if (active.length > 0) throw refused.subjectNotDeleted(subject);
@@ -42,8 +42,8 @@ export class Deletions {
     if (found === undefined) throw refused.versionNotFound(wanted);
     const { version, deleted } = found;
     if (!isPermanent && deleted) throw refused.versionDeleted(subject, version);
-    this.settings.refuseReadOnly(subject);
-    this.refuseReferenced(subject, version, (each) => isPermanent || !each.deleted);
+    this.settings.requireWritable(subject);
+    this.requireUnreferenced(subject, version, (each) => isPermanent || !each.deleted);
     if (isPermanent && !deleted) throw refused.versionNotDeleted(subject, version);
     const value = isPermanent ? null : { ...found, deleted: true };
     const isLast = isPermanent && all.length === 1;
@@ -67,7 +67,7 @@ export class Deletions {
   }
 
   /** Soft-deleted versions still decode old records, so they need their references until they are hard-deleted. */
-  private refuseReferenced(subject: string, version: number, isUser: (referrer: SchemaVersion) => boolean): void {
+  private requireUnreferenced(subject: string, version: number, isUser: (referrer: SchemaVersion) => boolean): void {
     if (this.state.referrers(subject, version).some(isUser)) throw refused.isReferenced(subject, version);
   }
 }

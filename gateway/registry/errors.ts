@@ -36,9 +36,9 @@ export const refused = {
       `The specified version '${version}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string "latest"`,
     ),
   invalidLevel: (levels: readonly string[]) =>
-    new HttpError(42203, `Invalid compatibility level. Valid values are ${listed(levels)}`),
+    new HttpError(42203, `Invalid compatibility level. Valid values are ${listText(levels)}`),
   invalidPolicy: (policies: readonly string[]) =>
-    new HttpError(42203, `Invalid compatibility policy. Valid values are ${listed(policies)}`),
+    new HttpError(42203, `Invalid compatibility policy. Valid values are ${listText(policies)}`),
   invalidMode: (modes: readonly string[]) => new HttpError(42204, `Invalid mode. Valid values are ${modes.join(', ')}`),
   forwardNotGlobal: () => new HttpError(42204, 'Forward mode only supported on global level'),
   notPermitted: (reason: string) => new HttpError(42205, reason),
@@ -53,7 +53,7 @@ export const refused = {
   contextNotEmpty: (context: string) => new HttpError(42211, `The specified context '${context}' is not empty.`),
 };
 
-function listed(values: readonly string[]): string {
+function listText(values: readonly string[]): string {
   return values.map((each) => each.toLowerCase()).join(', ');
 }
 

@@ -2,7 +2,7 @@ import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { KafkaError } from '../../client/errors.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import { mirrorEpochLead, mirrorNameKey } from '../../engine/base/mirror.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 
@@ -20,7 +20,7 @@ export class FailbackWatch {
    * epoch by a large step.
    */
   private writableEpoch: number | null = null;
-  private last: Pick<ReadRecord, 'offset' | 'timestampMs'> | null = null;
+  private last: Pick<ConsumerRecord, 'offset' | 'timestampMs'> | null = null;
 
   constructor(topic: string) {
     this.topic = topic;
@@ -32,7 +32,7 @@ export class FailbackWatch {
     this.writableEpoch = (await this.isMirrored(client, topic)) ? null : epochOf(topic);
   }
 
-  applied({ offset, timestampMs }: ReadRecord): void {
+  applied({ offset, timestampMs }: ConsumerRecord): void {
     this.last = { offset, timestampMs };
   }
 

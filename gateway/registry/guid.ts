@@ -6,7 +6,7 @@ import type { Metadata, Rule, RuleSet, SchemaContent } from './types.ts';
  * even where IDs differ. Cached per object.
  */
 export function digestOf(content: SchemaContent): Buffer {
-  const known = digests.get(content) ?? computed(content);
+  const known = digests.get(content) ?? computeDigest(content);
   digests.set(content, known);
   return known;
 }
@@ -25,14 +25,14 @@ function isOnlyText({ references, metadata, ruleSet }: SchemaContent): boolean {
 /** The digest of the text and references alone, which decide how the schema is read. */
 export function textDigestOf(content: SchemaContent): Buffer {
   if (content.metadata === undefined && content.ruleSet === undefined) return digestOf(content);
-  const known = textDigests.get(content) ?? computed({ ...content, metadata: undefined, ruleSet: undefined });
+  const known = textDigests.get(content) ?? computeDigest({ ...content, metadata: undefined, ruleSet: undefined });
   textDigests.set(content, known);
   return known;
 }
 
 const textDigests = new WeakMap<SchemaContent, Buffer>();
 
-function computed({ schema, references, metadata, ruleSet }: SchemaContent): Buffer {
+function computeDigest({ schema, references, metadata, ruleSet }: SchemaContent): Buffer {
   const hash = createHash('md5').update(schema);
   for (const { name, subject, version } of references) {
     const number = Buffer.alloc(4);

@@ -1,11 +1,11 @@
 import { isInvalid } from './errors.ts';
 import { digestOf } from './guid.ts';
-import { isEmptyMetadata, notedVersion, withoutNotedVersion } from './noted-version.ts';
 import { roundedText } from './rounded-text.ts';
 import type { Schemas } from './schemas.ts';
 import type { RegistryState } from './state.ts';
 import { referredSubject } from './subjects.ts';
 import type { Reference, SchemaContent, SchemaVersion } from './types.ts';
+import { isEmptyMetadata, versionProperty, withoutVersionProperty } from './version-property.ts';
 
 /** Finds out which versions have the schema that a client sends. Call it within `Schemas.complete`. */
 export class KnownSchemas {
@@ -27,21 +27,21 @@ export class KnownSchemas {
     for (const form of new Set(forms)) {
       const found =
         this.#withContent(versions, subject, form, isNormalized) ??
-        this.#onlyNoted(versions, subject, form, isNormalized);
+        this.#matchVersionOnlyMetadata(versions, subject, form, isNormalized);
       if (found !== undefined) return found;
     }
     return undefined;
   }
 
   /** Empty metadata matches metadata that holds only the version number. */
-  #onlyNoted(
+  #matchVersionOnlyMetadata(
     versions: readonly SchemaVersion[],
     subject: string,
     content: SchemaContent,
     isNormalized: boolean,
   ): SchemaVersion | undefined {
     if (content.metadata === undefined || !isEmptyMetadata(content.metadata)) return undefined;
-    const noted = versions.filter((each) => notedVersion(each) !== undefined);
+    const noted = versions.filter((each) => versionProperty(each) !== undefined);
     return this.#withContent(noted, subject, { ...content, metadata: undefined }, isNormalized);
   }
 
@@ -52,11 +52,11 @@ export class KnownSchemas {
     content: SchemaContent,
     isNormalized: boolean,
   ): SchemaVersion | undefined {
-    const noted = notedVersion(content);
+    const noted = versionProperty(content);
     const candidates = versions.filter(
       (each) =>
         each.schemaType === content.schemaType &&
-        (noted === undefined || noted === (notedVersion(each) ?? `${each.version}`)),
+        (noted === undefined || noted === (versionProperty(each) ?? `${each.version}`)),
     );
     const compared = candidates.map((each) => this.#comparable(each, each.subject));
     const ordered = isNormalized ? { ...content, references: sortedReferences(content.references) } : content;
@@ -87,7 +87,7 @@ export class KnownSchemas {
     const layouts = this.#schemas.layoutDigests(compared, isByNormalForm);
     const found = candidates[layouts.findLastIndex((layout) => layout.equals(form))];
     if (found !== undefined || !isAvro || content.references.length > 0) return found;
-    return this.#writtenOut(candidates, digest);
+    return this.#matchInlined(candidates, digest);
   }
 
   /**
@@ -104,19 +104,19 @@ export class KnownSchemas {
   }
 
   /** Avro serializers send a schema with its references inlined. */
-  #writtenOut(candidates: readonly SchemaVersion[], digest: Buffer): SchemaVersion | undefined {
+  #matchInlined(candidates: readonly SchemaVersion[], digest: Buffer): SchemaVersion | undefined {
     const referring = candidates.filter(({ references }) => references.length > 0);
     if (referring.length === 0) return undefined;
     const texts = this.#schemas.formatted(referring, 'resolved');
     return referring.findLast((stored, index) => {
-      const whole = { ...withoutNotedVersion(stored), schema: texts[index]!, references: [] };
+      const whole = { ...withoutVersionProperty(stored), schema: texts[index]!, references: [] };
       return digestOf(whole).equals(digest);
     });
   }
 
   /** Drops the version number from the metadata, and resolves references to the latest version. */
   #comparable<Content extends SchemaContent>(content: Content, parent: string): Content {
-    const plain = withoutNotedVersion(content);
+    const plain = withoutVersionProperty(content);
     if (plain.references.every(({ version }) => version !== -1)) return plain;
     const references = plain.references.map((each) => {
       if (each.version !== -1) return each;

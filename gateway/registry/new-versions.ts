@@ -3,7 +3,6 @@ import { refused } from './errors.ts';
 import { digestOf } from './guid.ts';
 import { addsToSchemas, withInheritance, withText } from './inheritance.ts';
 import { type KnownSchemas, sortedReferences } from './known-schemas.ts';
-import { notedVersion, withNotedVersion, withoutNotedVersion } from './noted-version.ts';
 import { earlierLayout } from './protobuf/earlier-layout.ts';
 import { lostReservations, reservedIn } from './reserved-fields.ts';
 import type { SchemaRules } from './schema-tasks.ts';
@@ -14,6 +13,7 @@ import type { StoredRecord } from './stored-records.ts';
 import { defaultContext, isSubjectName, referredSubject, splitSubject } from './subjects.ts';
 import type { TagEdits } from './tags/entity.ts';
 import type { Config, SchemaContent, SchemaVersion } from './types.ts';
+import { versionProperty, withoutVersionProperty, withVersionProperty } from './version-property.ts';
 
 /** Longer texts would block the thread. */
 const maxLaidOut = 64 * 1024;
@@ -59,16 +59,18 @@ export class NewVersions {
     const newest = versions.findLast(({ deleted }) => !deleted);
     const registration = this.withTags(subject, requested, newest, isImport);
     const whole = withText(registration.content, newest);
-    const same = this.sameAs(subject, registration, whole, isImport);
+    const same = this.findExisting(subject, registration, whole, isImport);
     if (same !== undefined && (id === undefined || same.id === id)) return { records: [], response: same };
-    this.settings.refuseReadOnly(subject);
-    refuseOtherMode(subject, isImport, id !== undefined);
+    this.settings.requireWritable(subject);
+    requireMatchingMode(subject, isImport, id !== undefined);
     const number = numberOf(version, (versions.at(-1)?.version ?? 0) + 1, isImport);
     const config = this.settings.configFor(subject);
-    const content = isImport ? whole : withNotedVersion(withInheritance(whole, newest, config), number, version !== 0);
+    const content = isImport
+      ? whole
+      : withVersionProperty(withInheritance(whole, newest, config), number, version !== 0);
     const isNormalized = !isImport && this.isNormalized(subject, registration);
     const isStrict = !isImport && rulesOf(config, content).isStrict;
-    if (isStrict) this.refuseDeletedReferences(subject, content);
+    if (isStrict) this.rejectDeletedReferences(subject, content);
     const canonical = this.asStored(subject, content, {
       ...content,
       schema: this.schemas.canonical(content, subject, isNormalized, isStrict),
@@ -116,7 +118,7 @@ export class NewVersions {
   }
 
   /** Checked only at registration, because stored schemas may already reference deleted versions. */
-  private refuseDeletedReferences(parent: string, { references }: SchemaContent): void {
+  private rejectDeletedReferences(parent: string, { references }: SchemaContent): void {
     for (const { subject, version } of references) {
       const target = referredSubject(subject, parent);
       const stored = version === -1 ? this.state.versions(target).at(-1) : this.state.version(target, version);
@@ -126,7 +128,7 @@ export class NewVersions {
   }
 
   /** The version that has the schema already. */
-  private sameAs(
+  private findExisting(
     subject: string,
     registration: Registration,
     whole: SchemaContent,
@@ -153,14 +155,14 @@ export class NewVersions {
    */
   private recordsBefore(stored: SchemaVersion, isImport: boolean): StoredRecord[] {
     const { context } = splitSubject(stored.subject);
-    const isNoted = context === defaultContext || this.state.isNoted(context);
+    const hasContextRecord = context === defaultContext || this.state.hasContextRecord(context);
     const replaced = this.state
       .withId(context, stored.id)
       .filter(
         (each) => this.isUnused(each) && (each.subject === stored.subject || (isImport && !isSame(each, stored))),
       );
     return [
-      ...(isNoted ? [] : [{ kind: 'context', context, isThere: true } as const]),
+      ...(hasContextRecord ? [] : [{ kind: 'context', context, isThere: true } as const]),
       ...replaced.map((each) => recordOf(each, null)),
     ];
   }
@@ -196,7 +198,7 @@ export class NewVersions {
 
 /** A version number inherited from the latest version must not prevent a match with an older one. */
 export function contentForLookup(content: SchemaContent, sent: SchemaContent): SchemaContent {
-  return notedVersion(sent) === undefined ? withoutNotedVersion(content) : content;
+  return versionProperty(sent) === undefined ? withoutVersionProperty(content) : content;
 }
 
 function rulesOf(config: Config, content: SchemaContent): SchemaRules {
@@ -215,7 +217,7 @@ function numberOf(wanted: number, next: number, isImport: boolean): number {
   return wanted;
 }
 
-function refuseOtherMode(subject: string, isImport: boolean, hasId: boolean): void {
+function requireMatchingMode(subject: string, isImport: boolean, hasId: boolean): void {
   if (isImport === hasId) return;
   const { context, name } = splitSubject(subject);
   const wanted = hasId ? 'import' : 'read-write';

@@ -6,15 +6,15 @@ import { KnownSchemas } from './known-schemas.ts';
 import { contentForLookup, NewVersions, type Registration } from './new-versions.ts';
 import { isCompiled } from './protobuf/read-schema.ts';
 import type { ParsedSchema } from './schema-format.ts';
-import { type LongWork, Schemas } from './schemas.ts';
+import { type OffloadTask, Schemas } from './schemas.ts';
 import { type ConfigChanges, Settings } from './settings.ts';
 import type { RegistryState } from './state.ts';
-import { defaultContext, normalSubject, splitSubject, startsWith, subjectIn } from './subjects.ts';
+import { defaultContext, normalizeSubject, splitSubject, startsWith, subjectIn } from './subjects.ts';
 import type { SchemaTags } from './tags/entity.ts';
 import type { Config, Mode, SchemaContent, SchemaVersion } from './types.ts';
 
 /** Whether soft-deleted versions and subjects are excluded, included or the only ones returned. */
-export type Deleted = 'without' | 'with' | 'only';
+export type DeletedFilter = 'without' | 'with' | 'only';
 
 /** The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. */
 export class Registry {
@@ -27,7 +27,7 @@ export class Registry {
   private readonly deletions: Deletions;
 
   /** `longWork` runs tasks that would block this thread. */
-  constructor(state: RegistryState, log: SchemaLog, longWork: LongWork) {
+  constructor(state: RegistryState, log: SchemaLog, longWork: OffloadTask) {
     this.state = state;
     this.settings = new Settings(state);
     this.log = log;
@@ -38,7 +38,7 @@ export class Registry {
   }
 
   /** The subjects that start with the prefix. A leading `:*:` matches all contexts. */
-  subjects(prefix: string, deleted: Deleted): string[] {
+  subjects(prefix: string, deleted: DeletedFilter): string[] {
     return this.state.subjects
       .filter(startsWith(prefix))
       .filter((subject) => deleted === 'with' || this.isActive(subject) === (deleted === 'without'));
@@ -50,7 +50,7 @@ export class Registry {
   }
 
   /** Throws HttpError if the subject has no such versions. */
-  versions(subject: string, deleted: Deleted): SchemaVersion[] {
+  versions(subject: string, deleted: DeletedFilter): SchemaVersion[] {
     const all = this.state.versions(subject);
     const found = all.filter((each) => deleted === 'with' || each.deleted === (deleted === 'only'));
     if (found.length === 0 && (deleted !== 'only' || all.length === 0)) throw refused.subjectNotFound(subject);
@@ -58,10 +58,10 @@ export class Registry {
   }
 
   /** `latest` never resolves to a deleted version. Throws HttpError. */
-  version(subject: string, wanted: number | 'latest', deleted: Deleted = 'without'): SchemaVersion {
+  version(subject: string, wanted: number | 'latest', deleted: DeletedFilter = 'without'): SchemaVersion {
     const isWanted = (each: SchemaVersion): boolean =>
       wanted === 'latest' ? !each.deleted : each.version === wanted && (deleted === 'with' || !each.deleted);
-    for (const place of this.placesOf(subject)) {
+    for (const place of this.candidateSubjects(subject)) {
       const found = this.state.versions(place).findLast(isWanted);
       if (found !== undefined) return found;
     }
@@ -70,9 +70,9 @@ export class Registry {
   }
 
   /** The subject's newest version of this schema. Throws HttpError. */
-  find(subject: string, content: SchemaContent, normalize: boolean, deleted: Deleted): Promise<SchemaVersion> {
+  find(subject: string, content: SchemaContent, normalize: boolean, deleted: DeletedFilter): Promise<SchemaVersion> {
     return this.schemas.complete(() => {
-      for (const place of this.placesOf(subject)) {
+      for (const place of this.candidateSubjects(subject)) {
         const found = this.findIn(place, content, normalize, deleted);
         if (found !== undefined) return found;
       }
@@ -85,7 +85,7 @@ export class Registry {
     subject: string,
     content: SchemaContent,
     normalize: boolean,
-    deleted: Deleted,
+    deleted: DeletedFilter,
   ): SchemaVersion | undefined {
     const all = this.state.versions(subject);
     const versions = all.filter((each) => deleted === 'with' || !each.deleted);
@@ -158,7 +158,7 @@ export class Registry {
   /** A schema by its id in the context of `subject`. */
   byId(id: number, subject = ''): SchemaVersion {
     const { context, name } = splitSubject(subject);
-    for (const place of name === '' ? [] : this.placesOf(subject)) {
+    for (const place of name === '' ? [] : this.candidateSubjects(subject)) {
       const own = this.state.versions(place).findLast((each) => each.id === id);
       if (own !== undefined) return own;
     }
@@ -192,8 +192,8 @@ export class Registry {
   }
 
   /** Yields the subject, then its namesakes in other contexts, for clients without context support. */
-  private *placesOf(subject: string): Generator<string, void, void> {
-    yield normalSubject(subject);
+  private *candidateSubjects(subject: string): Generator<string, void, void> {
+    yield normalizeSubject(subject);
     const { context, name } = splitSubject(subject);
     if (context !== defaultContext) return;
     for (const other of this.state.contexts) yield subjectIn(other, name);

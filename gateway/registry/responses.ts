@@ -1,8 +1,8 @@
 import { type Call, Reply } from '../http/route.ts';
 import { refused } from './errors.ts';
 import { digestOf, guidOf } from './guid.ts';
-import type { Deleted, Registry } from './registry.ts';
-import { normalSubject, referredSubject } from './subjects.ts';
+import type { DeletedFilter, Registry } from './registry.ts';
+import { normalizeSubject, referredSubject } from './subjects.ts';
 import type { SchemaVersion } from './types.ts';
 
 export const registryContentType = 'application/vnd.schemaregistry.v1+json';
@@ -23,7 +23,7 @@ export async function described(registry: Registry, stored: SchemaVersion, call:
     id,
     guid: guidOf(digestOf(stored)),
     schemaType: schemaType === 'AVRO' ? undefined : schemaType,
-    references: references.length === 0 ? undefined : isQualified ? qualified(stored) : references,
+    references: references.length === 0 ? undefined : isQualified ? qualifiedReferences(stored) : references,
     metadata,
     ruleSet,
     schema: await registry.formatted(stored, call.text('format')),
@@ -33,13 +33,13 @@ export async function described(registry: Registry, stored: SchemaVersion, call:
   };
 }
 
-function qualified({ subject: parent, references }: SchemaVersion): SchemaVersion['references'] {
+function qualifiedReferences({ subject: parent, references }: SchemaVersion): SchemaVersion['references'] {
   return references.map((each) => ({ ...each, subject: referredSubject(each.subject, parent) }));
 }
 
 /** The subject in the path, or the one that it is an alias of. */
 export function subjectOf(call: Call<unknown>, registry: Registry): string {
-  return registry.settings.realSubject(normalSubject(call.part('subject')));
+  return registry.settings.resolveAlias(normalizeSubject(call.part('subject')));
 }
 
 /** Parses the version in the path. -1 means the latest. Throws HttpError. */
@@ -54,7 +54,7 @@ export function rawSchema(text: string): Reply {
   return new Reply(200, text, { 'Content-Type': registryContentType });
 }
 
-export function deletedOf(call: Call<unknown>): Deleted {
+export function deletedOf(call: Call<unknown>): DeletedFilter {
   if (call.flag('deletedOnly')) return 'only';
   return call.flag('deleted') ? 'with' : 'without';
 }

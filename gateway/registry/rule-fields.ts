@@ -5,20 +5,20 @@ type Check = (value: unknown) => boolean;
 
 const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-const isText: Check = (value) => typeof value === 'string';
-const isFlag: Check = (value) => typeof value === 'boolean';
-const isTexts: Check = (value) => Array.isArray(value) && value.every(isText);
-const isNamedTexts: Check = (value) => isObject(value) && Object.values(value).every(isText);
-const isTags: Check = (value) => isObject(value) && Object.values(value).every(isTexts);
+const isString: Check = (value) => typeof value === 'string';
+const isBoolean: Check = (value) => typeof value === 'boolean';
+const isStringArray: Check = (value) => Array.isArray(value) && value.every(isString);
+const isStringMap: Check = (value) => isObject(value) && Object.values(value).every(isString);
+const isTags: Check = (value) => isObject(value) && Object.values(value).every(isStringArray);
 
-const ofMetadata = { tags: isTags, properties: isNamedTexts, sensitive: isTexts };
-const ofRuleSet = { ...Object.fromEntries(ruleKinds.map((kind) => [kind, Array.isArray])), enableAt: isText };
+const ofMetadata = { tags: isTags, properties: isStringMap, sensitive: isStringArray };
+const ofRuleSet = { ...Object.fromEntries(ruleKinds.map((kind) => [kind, Array.isArray])), enableAt: isString };
 const texts = ['name', 'doc', 'kind', 'mode', 'type', 'expr', 'onSuccess', 'onFailure'];
 const ofRule = {
-  ...Object.fromEntries(texts.map((name) => [name, isText])),
-  tags: isTexts,
-  params: isNamedTexts,
-  disabled: isFlag,
+  ...Object.fromEntries(texts.map((name) => [name, isString])),
+  tags: isStringArray,
+  params: isStringMap,
+  disabled: isBoolean,
 };
 
 /** Validates the field types, because the schema's digest is computed from them. Throws HttpError. */

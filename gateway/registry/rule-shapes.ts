@@ -43,7 +43,7 @@ export function refuseInvalidRules(set: RuleSet = {}): void {
   const names = new Set<string>();
   for (const kind of ruleKinds) {
     for (const each of set[kind] ?? []) {
-      const reason = faultOf(each, kind === 'migrationRules' ? upgrades : transfers, names);
+      const reason = validationError(each, kind === 'migrationRules' ? upgrades : transfers, names);
       if (reason !== undefined) throw refused.invalidRules(`Invalid rule in ${kind}: ${reason}`);
       names.add(each.name!);
     }
@@ -52,7 +52,7 @@ export function refuseInvalidRules(set: RuleSet = {}): void {
 
 const ruleName = /^[\p{L}_][\p{L}\p{Nd}_-]{0,255}$/u;
 
-function faultOf(
+function validationError(
   { name, type, mode = 'WRITEREAD', onSuccess = '', onFailure = '' }: Rule,
   modes: readonly string[],
   names: ReadonlySet<string>,

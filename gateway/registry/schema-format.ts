@@ -21,7 +21,7 @@ export interface ParsedSchema {
    * The reasons why this schema cannot read the data of `writer`, which has the same type. `isLenient` allows adding
    * and removing JSON Schema properties. Throws TooManySteps.
    */
-  unreadable(writer: ParsedSchema, steps?: Steps, isLenient?: boolean): Incompatibility[];
+  unreadable(writer: ParsedSchema, steps?: StepBudget, isLenient?: boolean): Incompatibility[];
   /**
    * Serializes a JSON value. Protobuf uses the message at `messageIndexes`, or the first. Throws HttpError if the value
    * does not match the schema.
@@ -58,17 +58,17 @@ const maxSteps = 2_000_000;
 export class TooManySteps extends Error {}
 
 /** The step budget of a comparison, which can be quadratic in the number of types. */
-export class Steps {
-  #left: number;
+export class StepBudget {
+  #remaining: number;
 
   constructor(max = maxSteps) {
-    this.#left = max;
+    this.#remaining = max;
   }
 
   /** Throws TooManySteps. */
   take(count: number): void {
-    this.#left -= count;
-    if (this.#left < 0) throw new TooManySteps('the schemas have too many alternatives to be compared');
+    this.#remaining -= count;
+    if (this.#remaining < 0) throw new TooManySteps('the schemas have too many alternatives to be compared');
   }
 }
 

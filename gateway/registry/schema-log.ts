@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
@@ -72,7 +72,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   #reader: RecordReader | null = null;
   #reading: Promise<void> = Promise.resolve();
   /** Resolves when the state is complete; null if there is no working reader. */
-  #whole: Promise<void> | null = null;
+  #caughtUp: Promise<void> | null = null;
   #topicId: string | null = null;
   /** The offset after the last record in the state. */
   #applied = 0;
@@ -80,9 +80,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   #isTruncated = false;
   readonly #legacyKeys = new LegacyKeys();
   readonly #failback: FailbackWatch;
-  readonly #waiting = new Set<PromiseWithResolvers<void>>();
+  readonly #waiters = new Set<PromiseWithResolvers<void>>();
   #writer: Writer | null = null;
-  #turn: Promise<unknown> = Promise.resolve();
+  #writeQueue: Promise<unknown> = Promise.resolve();
 
   constructor(options: SchemaLogOptions) {
     this.#options = options;
@@ -94,11 +94,11 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
    * HttpError if the topic has lost records.
    */
   ready(): Promise<void> {
-    if (this.#whole !== null) return this.#whole;
+    if (this.#caughtUp !== null) return this.#caughtUp;
     const whole = this.#catchUp().finally(() => {
-      if (this.#reader === null && this.#whole === whole) this.#whole = null;
+      if (this.#reader === null && this.#caughtUp === whole) this.#caughtUp = null;
     });
-    this.#whole = whole;
+    this.#caughtUp = whole;
     return whole;
   }
 
@@ -111,10 +111,10 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     this.#topicId = topicId;
     if (topic === null) return;
     if (this.#applied === 0) await this.#failback.begin(client, topic);
-    refuseProblem(await this.#problemOf(client, topic));
+    throwIfProblem(await this.#problemOf(client, topic));
     const [end] = await client.admin.offsets([{ topic: name, partition: 0, at: 'latest' }]);
     this.#read(client);
-    await this.#until(end!.offset);
+    await this.#waitForOffset(end!.offset);
   }
 
   /** Checks the topic without reading it, and reports the result to `checked`. Throws KafkaError and NoResponse. */
@@ -142,9 +142,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 
   write<Response>(decide: () => Decision<Response>): Promise<Response> {
-    const turn = this.#turn.then(() => this.#write(decide));
+    const turn = this.#writeQueue.then(() => this.#write(decide));
     // The next write must not fail because of this one.
-    this.#turn = turn.catch(() => undefined);
+    this.#writeQueue = turn.catch(() => undefined);
     return turn;
   }
 
@@ -160,21 +160,21 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     if (!this.hasTopic) await this.#createTopic(caller, endMs);
     const client = await this.#options.client();
     // The topic may have changed since it was read.
-    refuseProblem(await this.#problemOf(client, await client.admin.topic(this.#options.topic.name)));
+    throwIfProblem(await this.#problemOf(client, await client.admin.topic(this.#options.topic.name)));
     for (;;) {
       try {
-        const writer = this.#present() ?? (await this.#takeOver(client, endMs));
+        const writer = this.#currentWriter() ?? (await this.#takeOver(client, endMs));
         const { records, response } = decide();
         if (records.length > 0) await this.#append(client, writer, records);
         return response;
       } catch (error) {
         if (!(error instanceof KafkaError && fencedErrors.has(error.code))) throw error;
-        refuseLate(endMs);
+        checkDeadline(endMs);
       }
     }
   }
 
-  #present(): Writer | null {
+  #currentWriter(): Writer | null {
     const nowMs = performance.now();
     const writer = this.#writer;
     if (writer === null) return null;
@@ -189,9 +189,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     for (;;) {
       const { errorCode: code, ...given } = await client
         .call(apiKey.InitProducerId, request, to)
-        .catch(withoutCoordinator);
+        .catch(explainMissingCoordinator);
       if (code === errorCode.CONCURRENT_TRANSACTIONS) {
-        refuseLate(endMs);
+        checkDeadline(endMs);
         await sleep(20);
       } else {
         throwIfError(code, 'the producer id of the registries');
@@ -221,7 +221,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
     // Brokers learn of a new topic at different times.
     for (await this.ready(); !this.hasTopic; await this.ready()) {
-      refuseLate(endMs);
+      checkDeadline(endMs);
       await sleep(20);
     }
   }
@@ -249,7 +249,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     writer.sequence += encoded.length;
     writer.usedMs = performance.now();
     this.#writer = writer;
-    await this.#until(Number(baseOffset) + encoded.length);
+    await this.#waitForOffset(Number(baseOffset) + encoded.length);
   }
 
   /** Resumes where the last reader stopped, because reapplying old records would temporarily roll the state back. */
@@ -258,13 +258,13 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     const reader = client.reader({ partitions: [partition], outOfRange: null });
     this.#reader = reader;
     this.#reading = this.#readAll(client, reader).then(
-      () => this.#ended(new NoResponse('closed', 'the registry was closed')),
+      () => this.#rejectWaiters(new NoResponse('closed', 'the registry was closed')),
       async (error) => {
         this.#isTruncated = error instanceof KafkaError && error.code === errorCode.OFFSET_OUT_OF_RANGE;
         this.#reader = null;
         this.#writer = null;
-        this.#whole = null;
-        this.#ended(error);
+        this.#caughtUp = null;
+        this.#rejectWaiters(error);
         await reader.close().catch(() => undefined);
       },
     );
@@ -287,7 +287,7 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
   }
 
-  #apply({ offset, key, value, timestampMs }: ReadRecord): void {
+  #apply({ offset, key, value, timestampMs }: ConsumerRecord): void {
     try {
       const encoded = { key: textIn(key) ?? '', value: textIn(value) };
       const record = decodeRecord(encoded.key, encoded.value, timestampMs);
@@ -299,22 +299,22 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
     }
   }
 
-  async #until(offset: number): Promise<void> {
+  async #waitForOffset(offset: number): Promise<void> {
     while (this.#applied < offset) {
       if (this.#reader === null) throw new NoResponse('disconnected', 'the schemas cannot be read at present');
       const waiting = Promise.withResolvers<void>();
-      this.#waiting.add(waiting);
+      this.#waiters.add(waiting);
       await waiting.promise;
     }
   }
 
-  #ended(reason: unknown): void {
+  #rejectWaiters(reason: unknown): void {
     this.#wake((waiting) => waiting.reject(reason));
   }
 
   #wake(tell: (waiting: PromiseWithResolvers<void>) => void): void {
-    const all = [...this.#waiting];
-    this.#waiting.clear();
+    const all = [...this.#waiters];
+    this.#waiters.clear();
     for (const each of all) tell(each);
   }
 
@@ -326,16 +326,16 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
   }
 }
 
-function refuseProblem(problem: TopicProblem | null): void {
+function throwIfProblem(problem: TopicProblem | null): void {
   if (problem !== null && !problem.isIntact) throw new HttpError(50001, `${problem.what} ${problem.advice}`);
 }
 
-function refuseLate(endMs: number): void {
+function checkDeadline(endMs: number): void {
   if (performance.now() > endMs) throw new HttpError(50002, 'other registries keep writing: try again');
 }
 
 /** A single-broker cluster may be configured in a way that leaves it without a coordinator. */
-function withoutCoordinator(error: unknown): never {
+function explainMissingCoordinator(error: unknown): never {
   if (!(error instanceof KafkaError && error.code === errorCode.COORDINATOR_NOT_AVAILABLE)) throw error;
   throw new HttpError(
     50001,

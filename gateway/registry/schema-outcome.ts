@@ -1,6 +1,6 @@
 import { HttpError } from '../http/http-error.ts';
 import { refused } from './errors.ts';
-import { Steps, TooManySteps } from './schema-format.ts';
+import { StepBudget, TooManySteps } from './schema-format.ts';
 import { SchemaReader } from './schema-reader.ts';
 import { execute, type SchemaTask } from './schema-tasks.ts';
 
@@ -12,7 +12,7 @@ const reader = new SchemaReader();
 /** Runs a task with the full step budget. */
 export function outcomeOf(task: SchemaTask): SchemaOutcome {
   try {
-    return { texts: execute(task, reader, new Steps()) };
+    return { texts: execute(task, reader, new StepBudget()) };
   } catch (error) {
     const rejection = error instanceof TooManySteps ? refused.invalidSchema(error.message) : error;
     if (rejection instanceof HttpError) return { code: rejection.code, message: rejection.message };

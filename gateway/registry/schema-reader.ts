@@ -1,8 +1,8 @@
 import { parseAvro } from './avro/format.ts';
 import { refused } from './errors.ts';
 import { parseJsonSchema } from './json/format.ts';
+import { LruCache } from './lru-cache.ts';
 import { parseProtobuf } from './protobuf/format.ts';
-import { RecentValues } from './recent-values.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, type ParseSchema, tooDeep } from './schema-format.ts';
 import type { SchemaType } from './types.ts';
 
@@ -18,7 +18,7 @@ const maxKeptLength = 4 * 1024 * 1024;
 const minLength = 1000;
 
 /** A schema with everything that is needed to read it, on any thread. */
-export interface WholeSchema {
+export interface ResolvedSchema {
   readonly schemaType: SchemaType;
   readonly schema: string;
   /** Distinct, in dependency order. */
@@ -27,7 +27,7 @@ export interface WholeSchema {
   readonly key: string;
 }
 
-interface Read {
+interface CachedSchema {
   readonly parsed: ParsedSchema;
   /** Whether the rules for new schemas were checked. */
   readonly isChecked: boolean;
@@ -35,15 +35,15 @@ interface Read {
 
 /** Parses schemas, with an LRU cache. */
 export class SchemaReader {
-  readonly #kept = new RecentValues<Read>(maxKeptLength);
+  readonly #cache = new LruCache<CachedSchema>(maxKeptLength);
 
   /** `isNew` also enforces rules that stored schemas may violate. Throws HttpError for an invalid schema. */
-  read(whole: WholeSchema, isNew: boolean): ParsedSchema {
-    const known = this.#known(whole, isNew);
+  read(whole: ResolvedSchema, isNew: boolean): ParsedSchema {
+    const known = this.#cached(whole, isNew);
     if (known !== undefined) return known;
     try {
       const parsed = formats[whole.schemaType](whole.schema, whole.dependencies, isNew);
-      this.#kept.set(whole.key, { parsed, isChecked: isNew }, lengthOf(whole));
+      this.#cache.set(whole.key, { parsed, isChecked: isNew }, lengthOf(whole));
       return parsed;
     } catch (error) {
       if (error instanceof InvalidSchema) throw refused.invalidSchema(error.message);
@@ -51,23 +51,23 @@ export class SchemaReader {
     }
   }
 
-  /** Like `workFor`, but 0 if the schema is cached. */
-  workLeft(whole: WholeSchema, isNew: boolean): number {
-    return this.#known(whole, isNew) === undefined ? workFor(whole) : 0;
+  /** Like `parseCost`, but 0 if the schema is cached. */
+  remainingCost(whole: ResolvedSchema, isNew: boolean): number {
+    return this.#cached(whole, isNew) === undefined ? parseCost(whole) : 0;
   }
 
-  #known({ key }: WholeSchema, isNew: boolean): ParsedSchema | undefined {
-    const known = this.#kept.get(key);
+  #cached({ key }: ResolvedSchema, isNew: boolean): ParsedSchema | undefined {
+    const known = this.#cache.get(key);
     return known !== undefined && (known.isChecked || !isNew) ? known.parsed : undefined;
   }
 }
 
 /** The cost of parsing a schema, as an equivalent length of Avro text. */
-export function workFor(whole: WholeSchema): number {
+export function parseCost(whole: ResolvedSchema): number {
   return slowness[whole.schemaType] * lengthOf(whole);
 }
 
-function lengthOf({ schema, dependencies }: WholeSchema): number {
+function lengthOf({ schema, dependencies }: ResolvedSchema): number {
   return dependencies.reduce((sum, each) => sum + each.schema.length, Math.max(minLength, schema.length));
 }
 

@@ -77,7 +77,7 @@ function hasRule({ ruleSet = {} }: SchemaVersion, ruleType: string): boolean {
 function idRoutes(registry: () => Promise<Registry>): Route[] {
   const find = async (call: Call): Promise<[Registry, SchemaVersion]> => {
     const known = await registry();
-    return [known, known.byId(idOf(call), known.settings.realSubject(call.text('subject') ?? ''))];
+    return [known, known.byId(idOf(call), known.settings.resolveAlias(call.text('subject') ?? ''))];
   };
   const users = async (call: Call): Promise<SchemaVersion[]> => {
     const [known, { id, subject }] = await find(call);

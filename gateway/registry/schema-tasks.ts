@@ -1,7 +1,7 @@
 import { incompatibilities } from './compatibility.ts';
 import { refused } from './errors.ts';
-import type { ParsedSchema, Steps } from './schema-format.ts';
-import { type SchemaReader, type WholeSchema, workFor } from './schema-reader.ts';
+import type { ParsedSchema, StepBudget } from './schema-format.ts';
+import { parseCost, type ResolvedSchema, type SchemaReader } from './schema-reader.ts';
 import type { TagEdits } from './tags/entity.ts';
 import { inlineTagsOf, withInlineTags } from './tags/inline-tags.ts';
 import { topFieldsOf } from './top-fields.ts';
@@ -23,26 +23,26 @@ export type SchemaTask =
   /** Returns each schema's canonical text. */
   | {
       readonly kind: 'canonical';
-      readonly schemas: readonly WholeSchema[];
+      readonly schemas: readonly ResolvedSchema[];
       readonly isNew: boolean;
       readonly isNormalized: boolean;
     }
   /** Returns each schema in another format. */
-  | { readonly kind: 'format'; readonly schemas: readonly WholeSchema[]; readonly format: string }
+  | { readonly kind: 'format'; readonly schemas: readonly ResolvedSchema[]; readonly format: string }
   /** Lists the inline tags, as one JSON text. */
-  | { readonly kind: 'listTags'; readonly schema: WholeSchema }
+  | { readonly kind: 'listTags'; readonly schema: ResolvedSchema }
   /** Returns the schema with edited inline tags. */
-  | { readonly kind: 'editTags'; readonly schema: WholeSchema; readonly edits: TagEdits }
+  | { readonly kind: 'editTags'; readonly schema: ResolvedSchema; readonly edits: TagEdits }
   /** Returns the new schema's incompatibilities with the older ones. */
   | {
       readonly kind: 'compare';
       readonly rules: SchemaRules;
-      readonly schema: WholeSchema;
-      readonly older: readonly { readonly version: number; readonly schema: WholeSchema }[];
+      readonly schema: ResolvedSchema;
+      readonly older: readonly { readonly version: number; readonly schema: ResolvedSchema }[];
     };
 
 /** The result of a task: texts or reasons. Throws HttpError for invalid schemas, and TooManySteps. */
-export function execute(task: SchemaTask, reader: SchemaReader, steps: Steps): readonly string[] {
+export function execute(task: SchemaTask, reader: SchemaReader, steps: StepBudget): readonly string[] {
   if (task.kind === 'canonical') {
     const { schemas, isNew, isNormalized } = task;
     return schemas.map((each) => {
@@ -72,14 +72,14 @@ function reservedFields(schema: ParsedSchema, reserved: readonly string[]): stri
 }
 
 /** A task's parsing cost, as an equivalent length of Avro text. */
-export function readingFor(task: SchemaTask, reader: SchemaReader): number {
+export function parseCostOfTask(task: SchemaTask, reader: SchemaReader): number {
   // Tag tasks parse their own copy of the schema, even if it is cached.
-  const copy = task.kind === 'listTags' || task.kind === 'editTags' ? workFor(task.schema) : 0;
-  return schemasOf(task).reduce((sum, [schema, isNew]) => sum + reader.workLeft(schema, isNew), copy);
+  const copy = task.kind === 'listTags' || task.kind === 'editTags' ? parseCost(task.schema) : 0;
+  return schemasOf(task).reduce((sum, [schema, isNew]) => sum + reader.remainingCost(schema, isNew), copy);
 }
 
 /** The schemas of a task, each with whether it is new. */
-function schemasOf(task: SchemaTask): (readonly [schema: WholeSchema, isNew: boolean])[] {
+function schemasOf(task: SchemaTask): (readonly [schema: ResolvedSchema, isNew: boolean])[] {
   if (task.kind === 'canonical') return task.schemas.map((each) => [each, task.isNew]);
   if (task.kind === 'format') return task.schemas.map((each) => [each, false]);
   if (task.kind !== 'compare') return [[task.schema, false]];

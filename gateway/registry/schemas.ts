@@ -1,10 +1,10 @@
 import { HttpError } from '../http/http-error.ts';
 import { refused } from './errors.ts';
 import { digestOf, guidOf, textDigestOf } from './guid.ts';
-import { RecentValues } from './recent-values.ts';
-import { type Dependency, InvalidSchema, type ParsedSchema, Steps, TooManySteps } from './schema-format.ts';
-import { SchemaReader, type WholeSchema } from './schema-reader.ts';
-import { execute, keyOf, readingFor, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
+import { LruCache } from './lru-cache.ts';
+import { type Dependency, InvalidSchema, type ParsedSchema, StepBudget, TooManySteps } from './schema-format.ts';
+import { type ResolvedSchema, SchemaReader } from './schema-reader.ts';
+import { execute, keyOf, parseCostOfTask, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
 import type { RegistryState } from './state.ts';
 import { referredSubject } from './subjects.ts';
 import type { SchemaTags, TagEdits } from './tags/entity.ts';
@@ -21,7 +21,7 @@ const maxResultsLength = 16 * 1024 * 1024;
 const maxRounds = 20;
 
 /** Runs a task off this thread. Throws HttpError. */
-export type LongWork = (task: SchemaTask) => Promise<readonly string[]>;
+export type OffloadTask = (task: SchemaTask) => Promise<readonly string[]>;
 
 /** Thrown by a method that needs the result of a long task. `finish` resolves when the method can be called again. */
 class NeedsLongWork extends Error {
@@ -39,17 +39,17 @@ class NeedsLongWork extends Error {
  */
 export class Schemas {
   readonly #state: RegistryState;
-  readonly #elsewhere: LongWork;
+  readonly #offload: OffloadTask;
   readonly #reader = new SchemaReader();
   /** Results of long tasks. */
-  readonly #results = new RecentValues<readonly string[]>(maxResultsLength);
+  readonly #results = new LruCache<readonly string[]>(maxResultsLength);
   readonly #running = new Map<string, Promise<void>>();
   readonly #layouts = new WeakMap<SchemaVersion, Buffer>();
   readonly #normalForms = new WeakMap<SchemaVersion, Buffer>();
 
-  constructor(state: RegistryState, elsewhere: LongWork) {
+  constructor(state: RegistryState, elsewhere: OffloadTask) {
     this.#state = state;
-    this.#elsewhere = elsewhere;
+    this.#offload = elsewhere;
   }
 
   /**
@@ -73,7 +73,7 @@ export class Schemas {
    * invalid.
    */
   canonical(content: SchemaContent, subject: string, isNormalized: boolean, isNew: boolean): string {
-    const schemas = [this.#whole(content, subject)];
+    const schemas = [this.#resolve(content, subject)];
     return this.#resultOf({ kind: 'canonical', schemas, isNew, isNormalized })[0]!;
   }
 
@@ -85,7 +85,7 @@ export class Schemas {
     const known = isNormalized ? this.#normalForms : this.#layouts;
     const unknown = versions.filter((each) => !known.has(each));
     if (unknown.length > 0) {
-      const schemas = unknown.map((each) => this.#whole(each, each.subject));
+      const schemas = unknown.map((each) => this.#resolve(each, each.subject));
       const texts = this.#resultOf({ kind: 'canonical', schemas, isNew: false, isNormalized });
       for (const [index, each] of unknown.entries()) {
         const schema = texts[index]!;
@@ -102,39 +102,39 @@ export class Schemas {
     subject: string,
     versions: readonly SchemaVersion[],
   ): readonly string[] {
-    const schema = this.#whole(content, subject);
-    const older = versions.map((each) => ({ version: each.version, schema: this.#whole(each, each.subject) }));
+    const schema = this.#resolve(content, subject);
+    const older = versions.map((each) => ({ version: each.version, schema: this.#resolve(each, each.subject) }));
     return this.#resultOf({ kind: 'compare', rules, schema, older });
   }
 
   formatted(versions: readonly (SchemaContent & { readonly subject: string })[], format: string): readonly string[] {
-    const schemas = versions.map((each) => this.#whole(each, each.subject));
+    const schemas = versions.map((each) => this.#resolve(each, each.subject));
     return this.#resultOf({ kind: 'format', schemas, format });
   }
 
   tags(stored: SchemaVersion): SchemaTags[] {
-    return JSON.parse(this.#resultOf({ kind: 'listTags', schema: this.#whole(stored, stored.subject) })[0]!);
+    return JSON.parse(this.#resultOf({ kind: 'listTags', schema: this.#resolve(stored, stored.subject) })[0]!);
   }
 
   /** Throws HttpError if the schema is invalid, or lacks a record or field that the edits name. */
   withTags(content: SchemaContent, subject: string, edits: TagEdits): SchemaContent {
     if (edits.add.length + edits.remove.length === 0) return content;
-    const [schema] = this.#resultOf({ kind: 'editTags', schema: this.#whole(content, subject), edits });
+    const [schema] = this.#resultOf({ kind: 'editTags', schema: this.#resolve(content, subject), edits });
     return { ...content, schema: schema! };
   }
 
   /** For encoding and decoding values. */
   parsed(stored: SchemaVersion): ParsedSchema {
-    return this.#reader.read(this.#whole(stored, stored.subject), false);
+    return this.#reader.read(this.#resolve(stored, stored.subject), false);
   }
 
   #resultOf(task: SchemaTask): readonly string[] {
     const key = keyOf(task);
     const known = this.#results.get(key);
     if (known !== undefined) return known;
-    if (readingFor(task, this.#reader) <= readingHere) {
+    if (parseCostOfTask(task, this.#reader) <= readingHere) {
       try {
-        return execute(task, this.#reader, new Steps(stepsHere));
+        return execute(task, this.#reader, new StepBudget(stepsHere));
       } catch (error) {
         if (!(error instanceof TooManySteps)) throw error;
       }
@@ -151,7 +151,7 @@ export class Schemas {
 
   async #finishFirst(key: string, task: SchemaTask): Promise<void> {
     try {
-      const result = await this.#elsewhere(task);
+      const result = await this.#offload(task);
       this.#results.set(
         key,
         result,
@@ -162,7 +162,7 @@ export class Schemas {
     }
   }
 
-  #whole(content: SchemaContent, subject: string): WholeSchema {
+  #resolve(content: SchemaContent, subject: string): ResolvedSchema {
     const { schemaType, schema } = content;
     if (Buffer.byteLength(schema) > maxBytes) throw refused.tooLarge(maxBytes);
     try {

@@ -38,9 +38,9 @@ export function configOf(fields: ValueOf<typeof configShape>): ConfigChanges {
   };
 }
 
-type Given = string | null | undefined;
+type OptionalText = string | null | undefined;
 
-function levelOf(value: Given): CompatibilityLevel | null | undefined {
+function levelOf(value: OptionalText): CompatibilityLevel | null | undefined {
   const level = compatibilityLevels.find((each) => each === value?.toUpperCase());
   if (level === undefined && typeof value === 'string') throw refused.invalidLevel(compatibilityLevels);
   return level ?? (value as null | undefined);
@@ -48,7 +48,7 @@ function levelOf(value: Given): CompatibilityLevel | null | undefined {
 
 const policies = ['STRICT', 'LENIENT'] as const;
 
-function policyOf(value: Given): (typeof policies)[number] | null | undefined {
+function policyOf(value: OptionalText): (typeof policies)[number] | null | undefined {
   const policy = policies.find((each) => each === value?.toUpperCase());
   if (policy === undefined && typeof value === 'string') throw refused.invalidPolicy(policies);
   return policy ?? (value as null | undefined);

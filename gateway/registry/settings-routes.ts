@@ -5,7 +5,7 @@ import type { Registry } from './registry.ts';
 import { parseLookupSchema, type SchemaFields, schemaShape } from './request-fields.ts';
 import { subjectOf, versionOf } from './responses.ts';
 import { configOf, configShape } from './settings-fields.ts';
-import { isSubjectName, normalSubject } from './subjects.ts';
+import { isSubjectName, normalizeSubject } from './subjects.ts';
 import { type Config, modes } from './types.ts';
 
 /** Compatibility levels and modes, global or for a subject; and checks of schemas that are not registered yet. */
@@ -143,7 +143,7 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
 
 /** Empty for the global settings. */
 function scopeOf(call: Call<unknown>): string {
-  return normalSubject(call.part('subject'));
+  return normalizeSubject(call.part('subject'));
 }
 
 /** Throws HttpError for an invalid subject name. */

@@ -6,7 +6,7 @@ import {
   isGlobalScope,
   isInScope,
   isTopScope,
-  normalSubject,
+  normalizeSubject,
   referredSubject,
   scopesOf,
   splitSubject,
@@ -61,8 +61,8 @@ export class Settings {
   }
 
   /** Resolves a subject alias. */
-  realSubject(subject: string): string {
-    const alias = splitSubject(subject).name === '' ? undefined : this.state.config(normalSubject(subject))?.alias;
+  resolveAlias(subject: string): string {
+    const alias = splitSubject(subject).name === '' ? undefined : this.state.config(normalizeSubject(subject))?.alias;
     return typeof alias === 'string' && alias !== '' ? referredSubject(alias, subject) : subject;
   }
 
@@ -70,11 +70,11 @@ export class Settings {
   aliases(prefix: string): Map<string, string[]> {
     const aliases = this.state.scopesWithConfig
       .filter(startsWith(prefix))
-      .filter((each) => this.realSubject(each) !== each);
-    return Map.groupBy(aliases.sort(), (each) => this.realSubject(each));
+      .filter((each) => this.resolveAlias(each) !== each);
+    return Map.groupBy(aliases.sort(), (each) => this.resolveAlias(each));
   }
 
-  refuseReadOnly(scope: string): void {
+  requireWritable(scope: string): void {
     if (!this.modeFor(scope).startsWith('READONLY')) return;
     const { context, name } = splitSubject(scope);
     throw refused.notPermitted(`Subject ${name} in context ${context} is in read-only mode`);
@@ -82,7 +82,7 @@ export class Settings {
 
   /** Throws HttpError. The response has the new settings. */
   change(scope: string, changes: ConfigChanges): Decision<Config> {
-    this.refuseReadOnly(scope);
+    this.requireWritable(scope);
     const given = Object.entries(changes).filter(([, each]) => each !== undefined);
     const all = Object.entries({ ...this.state.config(scope), ...Object.fromEntries(given) });
     const value: Config = Object.fromEntries(all.filter(([, each]) => each !== null));
@@ -91,7 +91,7 @@ export class Settings {
 
   /** Removes and returns all of a scope's settings. Throws HttpError. */
   reset(scope: string): Decision<Config> {
-    this.refuseReadOnly(scope);
+    this.requireWritable(scope);
     const before = this.configOf(scope);
     if (before === undefined) throw refused.subjectNotFound(scope);
     const records =

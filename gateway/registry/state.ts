@@ -22,15 +22,15 @@ export class RegistryState {
   private readonly subjectVersions = new Map<string, SchemaVersion[]>();
   private readonly contextsByName = new Map<string, Context>();
   /** Contexts that have a context record. They remain after their last schema is deleted. */
-  private readonly notedContexts = new Set<string>();
+  private readonly recordedContexts = new Set<string>();
   private readonly configs = new Map<string, Config>();
   private readonly modes = new Map<string, Mode>();
   /** Versions that refer to a subject's version, by that subject and version. */
   private readonly referring = new Map<string, Set<SchemaVersion>>();
-  private readonly changed: VersionChanged;
+  private readonly onChange: VersionChanged;
 
   constructor(changed: VersionChanged = () => undefined) {
-    this.changed = changed;
+    this.onChange = changed;
   }
 
   apply(record: StoredRecord): void {
@@ -45,8 +45,8 @@ export class RegistryState {
         setOrDelete(this.modes, record.subject, record.value);
         break;
       case 'context':
-        if (record.isThere) this.notedContexts.add(record.context);
-        else this.notedContexts.delete(record.context);
+        if (record.isThere) this.recordedContexts.add(record.context);
+        else this.recordedContexts.delete(record.context);
         break;
       case 'deleteSubject':
         for (const each of this.versions(record.subject).filter(({ version }) => version <= record.version))
@@ -63,7 +63,7 @@ export class RegistryState {
   /** Returns to the state before the first record. */
   clear(): void {
     for (const versions of [...this.subjectVersions.values()]) this.remove([...versions]);
-    for (const each of [this.contextsByName, this.notedContexts, this.configs, this.modes, this.referring])
+    for (const each of [this.contextsByName, this.recordedContexts, this.configs, this.modes, this.referring])
       each.clear();
   }
 
@@ -75,13 +75,13 @@ export class RegistryState {
   /** Sorted, without the default context. */
   get contexts(): string[] {
     const used = [...this.contextsByName.values()].filter(({ versionsById }) => versionsById.size > 0);
-    const names = new Set([...this.notedContexts, ...used.map(({ name }) => name)]);
+    const names = new Set([...this.recordedContexts, ...used.map(({ name }) => name)]);
     names.delete(defaultContext);
     return [...names].sort();
   }
 
-  isNoted(context: string): boolean {
-    return this.notedContexts.has(context);
+  hasContextRecord(context: string): boolean {
+    return this.recordedContexts.has(context);
   }
 
   /** Sorted by version, including soft-deleted ones. Empty for an unknown subject. */
@@ -147,12 +147,12 @@ export class RegistryState {
     // Search from the end, because most changes concern recent versions.
     const place = versions.findLastIndex((each) => each.version <= version);
     const before = versions[place]?.version === version ? versions[place] : undefined;
-    if (before !== undefined) this.forget(before);
-    this.changed(before, value);
+    if (before !== undefined) this.removeFromIndexes(before);
+    this.onChange(before, value);
     if (value === null) {
       if (before !== undefined) versions.splice(place, 1);
     } else {
-      this.learn(value);
+      this.addToIndexes(value);
       if (before !== undefined) versions[place] = value;
       else versions.splice(place + 1, 0, value);
     }
@@ -160,7 +160,7 @@ export class RegistryState {
     else this.subjectVersions.set(subject, versions);
   }
 
-  private learn(value: SchemaVersion): void {
+  private addToIndexes(value: SchemaVersion): void {
     const { context: name } = splitSubject(value.subject);
     let context = this.contextsByName.get(name);
     if (context === undefined) {
@@ -179,7 +179,7 @@ export class RegistryState {
     }
   }
 
-  private forget(value: SchemaVersion): void {
+  private removeFromIndexes(value: SchemaVersion): void {
     const { versionsById, idsByDigest } = this.contextsByName.get(splitSubject(value.subject).context)!;
     const sameId = versionsById.get(value.id)!;
     sameId.splice(sameId.indexOf(value), 1);

@@ -1,6 +1,6 @@
 import { digestOf } from './guid.ts';
 import { metadataOf, ruleSetOf } from './rule-fields.ts';
-import { normalSubject } from './subjects.ts';
+import { normalizeSubject } from './subjects.ts';
 import {
   type Config,
   compatibilityLevels,
@@ -109,7 +109,7 @@ function schemaText(value: SchemaVersion | null): string | null {
 export function decodeRecord(key: string, value: string | null, timestampMs?: number): StoredRecord | null {
   const fields = objectOf(key);
   const content = value === null || value === '' ? null : objectOf(value);
-  const subject = normalSubject(typeof fields.subject === 'string' ? fields.subject : '');
+  const subject = normalizeSubject(typeof fields.subject === 'string' ? fields.subject : '');
   switch (fields.keytype) {
     case 'SCHEMA':
       return {
@@ -153,7 +153,7 @@ function storedSchema(fields: Record<string, unknown>, timestampMs: number | und
   const { subject, schema, schemaType, references, metadata, ruleSet, deleted } = fields;
   if (typeof subject !== 'string' || typeof schema !== 'string') throw new TypeError('subject or schema is missing');
   return {
-    subject: normalSubject(subject),
+    subject: normalizeSubject(subject),
     version: numberOf(fields.version),
     id: numberOf(fields.id),
     schemaType: oneOf(schemaTypes, schemaType ?? 'AVRO'),

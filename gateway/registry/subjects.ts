@@ -25,7 +25,7 @@ export function splitSubject(subject: string): QualifiedSubject {
 }
 
 /** The normal form of a subject, without the default context. */
-export function normalSubject(subject: string): string {
+export function normalizeSubject(subject: string): string {
   const { context, name } = splitSubject(subject);
   return subjectIn(context, name);
 }
@@ -37,7 +37,7 @@ export function subjectIn(context: string, name: string): string {
 /** A subject in a reference belongs to the context of the schema that refers to it, unless it names another one. */
 export function referredSubject(subject: string, parent: string): string {
   const { context } = splitSubject(parent);
-  return subject.startsWith(':.') || context === defaultContext ? normalSubject(subject) : `:${context}:${subject}`;
+  return subject.startsWith(':.') || context === defaultContext ? normalizeSubject(subject) : `:${context}:${subject}`;
 }
 
 /** Names that other registries reserve. */
@@ -56,7 +56,7 @@ export function isSubjectName(subject: string, isScope: boolean): boolean {
  */
 export function scopesOf(subject: string): string[] {
   const { context, name } = splitSubject(subject);
-  const own = name === '' ? [] : [normalSubject(subject)];
+  const own = name === '' ? [] : [normalizeSubject(subject)];
   return [...new Set([...own, subjectIn(context, ''), globalScope])];
 }
 

@@ -1,16 +1,16 @@
 import { type Route, withBody } from '../http/route.ts';
-import { listOf, openObject, optional, text, type ValueOf, whole } from '../http/shapes.ts';
+import { integer, listOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
 import { refused } from './errors.ts';
 import { mergedRules } from './inheritance.ts';
-import { withNotedVersion } from './noted-version.ts';
 import type { Registry } from './registry.ts';
 import { tagEditsOf, tagsShape } from './request-fields.ts';
 import { described, subjectOf, versionOf } from './responses.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import { type RuleSet, ruleKinds } from './types.ts';
+import { withVersionProperty } from './version-property.ts';
 
 const tagRequest = openObject({
-  newVersion: optional(whole(-1, 2 ** 31 - 1)),
+  newVersion: optional(integer(-1, 2 ** 31 - 1)),
   tagsToAdd: optional(tagsShape),
   tagsToRemove: optional(tagsShape),
   metadata: optional(metadataShape),
@@ -34,7 +34,7 @@ export function tagRoute(registry: () => Promise<Registry>): Route {
       const { newVersion: version = 0, metadata = base.metadata } = body;
       const ruleSet = rulesAfter(body, known.version(subject, 'latest').ruleSet);
       const stored = await known.register(subject, {
-        content: withNotedVersion({ schemaType, schema, references, metadata, ruleSet }, version, true),
+        content: withVersionProperty({ schemaType, schema, references, metadata, ruleSet }, version, true),
         normalize: false,
         version,
         tagEdits: tagEditsOf(body.tagsToAdd, body.tagsToRemove),

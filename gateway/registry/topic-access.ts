@@ -33,7 +33,7 @@ export class TopicAccess {
     let permissions = this.#known.get(caller);
     // Denials are always rechecked, because the permission may just have been granted.
     if (permissions === undefined || !allows(permissions) || performance.now() - permissions.atMs > freshMs) {
-      permissions = { atMs: performance.now(), operations: await this.#ask(caller) };
+      permissions = { atMs: performance.now(), operations: await this.#fetchOperations(caller) };
       // A missing topic is not remembered, because it may be created at any moment.
       if (permissions.operations !== null) this.#known.set(caller, permissions);
     }
@@ -45,7 +45,7 @@ export class TopicAccess {
     );
   }
 
-  async #ask(caller: Client): Promise<number | null> {
+  async #fetchOperations(caller: Client): Promise<number | null> {
     const request = {
       topics: [{ name: this.#topic }],
       allowAutoTopicCreation: false,

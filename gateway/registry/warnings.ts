@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { HttpError } from '../http/http-error.ts';
 import { RegistryState } from './state.ts';
@@ -27,7 +27,7 @@ export async function settingsWarnings(client: Client, name: string): Promise<Re
 }
 
 /** Schemas are not kept, because only their contexts matter. */
-function settingsIn({ key, value }: ReadRecord): StoredRecord {
+function settingsIn({ key, value }: ConsumerRecord): StoredRecord {
   try {
     const record = decodeRecord(textIn(key) ?? '', textIn(value));
     if (record?.kind !== 'schema') return record ?? { kind: 'noop' };

@@ -1,4 +1,4 @@
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { RecordPart } from '../../engine/protocol/records/schema-reference.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readJsonText, writeJson } from '../http/json-text.ts';
@@ -92,7 +92,7 @@ export function bytesOfBase64(value: unknown): Uint8Array {
 export async function fromBytes(
   payloads: Payloads,
   format: EmbeddedFormat,
-  record: Pick<ReadRecord, RecordPart | 'headers'>,
+  record: Pick<ConsumerRecord, RecordPart | 'headers'>,
   part: RecordPart,
 ): Promise<unknown> {
   const bytes = record[part];

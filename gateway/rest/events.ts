@@ -21,7 +21,7 @@ export function eventRoutes(services: RestServices): Route[] {
         const client = await services.client();
         const { name: topic, partitions } = await client.admin.topic(call.part('topic'));
         const filter = parseFilter(call.text('filter') || 'true');
-        const places = new Map(readPlaces(call.request.headers.get('last-event-id')));
+        const places = new Map(parsePositions(call.request.headers.get('last-event-id')));
         const from = call.text('from') === 'earliest' ? 'earliest' : 'latest';
         const wanted = chosenPartitions(partitions, call.count('partition')).map(({ partition }) => ({
           topic,
@@ -38,7 +38,7 @@ export function eventRoutes(services: RestServices): Route[] {
         });
         const events = async function* (): AsyncGenerator<Uint8Array, void, void> {
           try {
-            yield Buffer.from(places.size === 0 ? ': connected\n\n' : `id: ${writePlaces(places)}\n\n`);
+            yield Buffer.from(places.size === 0 ? ': connected\n\n' : `id: ${formatPositions(places)}\n\n`);
             for (;;) {
               const records = await reader.read({ maxWaitMs: silenceMs });
               if (records.length === 0) yield Buffer.from(': nothing new\n\n');
@@ -46,7 +46,7 @@ export function eventRoutes(services: RestServices): Route[] {
                 places.set(record.partition, record.offset + 1);
                 const described = await describedRecord(services.payloads, record, call.flag('readable'));
                 if (filter(described))
-                  yield Buffer.from(`id: ${writePlaces(places)}\ndata: ${writeJson(described)}\n\n`);
+                  yield Buffer.from(`id: ${formatPositions(places)}\ndata: ${writeJson(described)}\n\n`);
               }
             }
           } finally {
@@ -60,11 +60,11 @@ export function eventRoutes(services: RestServices): Route[] {
   ];
 }
 
-function writePlaces(places: ReadonlyMap<number, number>): string {
+function formatPositions(places: ReadonlyMap<number, number>): string {
   return [...places].map(([partition, offset]) => `${partition}:${offset}`).join(',');
 }
 
-function readPlaces(text: string | null): [number, number][] {
+function parsePositions(text: string | null): [number, number][] {
   if (text === null || !/^\d{1,9}:\d{1,15}(,\d{1,9}:\d{1,15})*$/.test(text)) return [];
   return text.split(',').map((each) => each.split(':').map(Number) as [number, number]);
 }

@@ -1,4 +1,4 @@
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import type { GroupMemberDescription } from '../../client/groups.ts';
 

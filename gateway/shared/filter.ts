@@ -1,5 +1,5 @@
 import { HttpError } from '../http/http-error.ts';
-import { WrittenNumber, writeJson } from '../http/json-text.ts';
+import { RawNumber, writeJson } from '../http/json-text.ts';
 
 /**
  * Expressions that select records: `value.total > 100 && key ~ "eu-"`. They only compare fields and call nothing, so no
@@ -47,54 +47,54 @@ function tokensOf(text: string): Token[] {
 const comparisons: Readonly<Record<string, (a: unknown, b: unknown) => boolean>> = {
   '==': isSame,
   '!=': (a, b) => !isSame(a, b),
-  '<': (a, b) => inOrder(a, b, (left, right) => left < right),
-  '<=': (a, b) => inOrder(a, b, (left, right) => left <= right),
-  '>': (a, b) => inOrder(a, b, (left, right) => left > right),
-  '>=': (a, b) => inOrder(a, b, (left, right) => left >= right),
+  '<': (a, b) => compareOrdered(a, b, (left, right) => left < right),
+  '<=': (a, b) => compareOrdered(a, b, (left, right) => left <= right),
+  '>': (a, b) => compareOrdered(a, b, (left, right) => left > right),
+  '>=': (a, b) => compareOrdered(a, b, (left, right) => left >= right),
   '~': (a, b) => textOf(a).toLowerCase().includes(textOf(b).toLowerCase()),
 };
 
 class Parser {
   readonly #tokens: readonly Token[];
   #at = 0;
-  #level = 0;
+  #depth = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
   }
 
   whole(): Filter {
-    const filter = this.#either();
+    const filter = this.#or();
     const rest = this.#tokens[this.#at];
     if (rest !== undefined) fail(`unexpected: ${rest.value}`);
     return filter;
   }
 
-  #either(): Filter {
-    let left = this.#both();
-    while (this.#takes('||')) left = either(left, this.#both());
+  #or(): Filter {
+    let left = this.#and();
+    while (this.#takeIf('||')) left = either(left, this.#and());
     return left;
   }
 
-  #both(): Filter {
+  #and(): Filter {
     let left = this.#not();
-    while (this.#takes('&&')) left = both(left, this.#not());
+    while (this.#takeIf('&&')) left = both(left, this.#not());
     return left;
   }
 
   #not(): Filter {
-    if (++this.#level > maxLevels) fail('too many brackets');
+    if (++this.#depth > maxLevels) fail('too many brackets');
     try {
-      if (this.#takes('!')) {
+      if (this.#takeIf('!')) {
         const inner = this.#not();
         return (record) => !inner(record);
       }
-      if (!this.#takes('(')) return this.#comparison();
-      const inner = this.#either();
-      if (!this.#takes(')')) fail('a closing ) is missing');
+      if (!this.#takeIf('(')) return this.#comparison();
+      const inner = this.#or();
+      if (!this.#takeIf(')')) fail('a closing ) is missing');
       return inner;
     } finally {
-      this.#level--;
+      this.#depth--;
     }
   }
 
@@ -115,24 +115,25 @@ class Parser {
     if (first.value === 'true' || first.value === 'false') return () => first.value === 'true';
     if (first.value === 'null') return () => null;
     const path = [first.value, ...this.#path()];
-    if (first.value !== 'headers') return (record) => path.reduce<unknown>(within, record);
+    if (first.value !== 'headers') return (record) => path.reduce<unknown>(propertyOf, record);
     const [, name = '', ...rest] = path;
-    return (record) => (path.length === 1 ? within(record, 'headers') : rest.reduce(within, headerIn(record, name)));
+    return (record) =>
+      path.length === 1 ? propertyOf(record, 'headers') : rest.reduce(propertyOf, headerIn(record, name));
   }
 
   #path(): string[] {
     const path: string[] = [];
     for (;;) {
-      const isNamed = this.#takes('.');
-      if (!isNamed && !this.#takes('[')) return path;
+      const isNamed = this.#takeIf('.');
+      if (!isNamed && !this.#takeIf('[')) return path;
       const step = this.#tokens[this.#at++];
       if (step === undefined || step.kind === 'sign') return fail('a field name is missing');
       path.push(String(step.value));
-      if (!isNamed && !this.#takes(']')) fail('a closing ] is missing');
+      if (!isNamed && !this.#takeIf(']')) fail('a closing ] is missing');
     }
   }
 
-  #takes(sign: string): boolean {
+  #takeIf(sign: string): boolean {
     const next = this.#tokens[this.#at];
     if (next?.kind !== 'sign' || next.value !== sign) return false;
     this.#at++;
@@ -149,14 +150,14 @@ function both(left: Filter, right: Filter): Filter {
 }
 
 /** Reads only properties of the record itself, never those of JavaScript's built-in objects. */
-function within(value: unknown, name: string): unknown {
-  if (typeof value !== 'object' || value === null || value instanceof WrittenNumber) return undefined;
+function propertyOf(value: unknown, name: string): unknown {
+  if (typeof value !== 'object' || value === null || value instanceof RawNumber) return undefined;
   return Object.hasOwn(value, name) ? (value as Record<string, unknown>)[name] : undefined;
 }
 
 /** The last header with this name, as text. */
 function headerIn(record: object, name: string): unknown {
-  const headers = within(record, 'headers') as readonly { name: string; value: string | null }[] | undefined;
+  const headers = propertyOf(record, 'headers') as readonly { name: string; value: string | null }[] | undefined;
   const found = headers?.findLast((each) => each.name === name);
   return found?.value ? Buffer.from(found.value, 'base64').toString() : found?.value;
 }
@@ -174,14 +175,14 @@ function isSame(a: unknown, b: unknown): boolean {
 
 type Ordered = number | bigint | string;
 
-function inOrder(a: unknown, b: unknown, isSo: (a: Ordered, b: Ordered) => boolean): boolean {
+function compareOrdered(a: unknown, b: unknown, isSo: (a: Ordered, b: Ordered) => boolean): boolean {
   if (!isTruthy(a) || !isTruthy(b)) return false;
   const [left, right] = [numberOf(a), numberOf(b)];
   return Number.isNaN(left) || Number.isNaN(right) ? isSo(textOf(a), textOf(b)) : isSo(left, right);
 }
 
 function isNumber(value: unknown): boolean {
-  return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
+  return typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber;
 }
 
 /** Returns NaN for non-numeric values. */

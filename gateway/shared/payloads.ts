@@ -1,4 +1,4 @@
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import {
   guidText,
   type RecordPart,
@@ -63,7 +63,7 @@ export class Payloads {
   async #find({ subject, id, version, schema, schemaType = 'AVRO' }: SchemaChoice): Promise<SchemaVersion> {
     const registry = await this.#registry();
     if (id !== undefined) return registry.byId(id, subject);
-    const real = registry.settings.realSubject(subject);
+    const real = registry.settings.resolveAlias(subject);
     if (schema === undefined) return registry.version(real, version ?? 'latest');
     const content: SchemaContent = { schemaType, schema, references: [] };
     return registry.register(real, { content, normalize: false });
@@ -71,7 +71,7 @@ export class Payloads {
 
   /** Throws HttpError if the value does not fit the schema, or must be encrypted. */
   async encode(stored: SchemaVersion, value: unknown, messageIndexes?: readonly number[]): Promise<Uint8Array> {
-    refuseToEncrypt(stored);
+    rejectEncryptionRules(stored);
     const header = Buffer.alloc(headerBytes, mark);
     header.writeUInt32BE(stored.id, 1);
     const known = stored.schemaType === 'JSON' ? value : withPlainNumbers(value);
@@ -79,17 +79,17 @@ export class Payloads {
   }
 
   /** Null if the record's part is null, or has no known schema. Throws HttpError if it does not fit its schema. */
-  async decode(record: Pick<ReadRecord, RecordPart | 'headers'>, part: RecordPart): Promise<DecodedValue | null> {
+  async decode(record: Pick<ConsumerRecord, RecordPart | 'headers'>, part: RecordPart): Promise<DecodedValue | null> {
     const bytes = record[part];
     if (bytes === null) return null;
     const header = record.headers.findLast(({ key }) => key === schemaHeaders[part])?.value ?? null;
     const source = header ?? bytes;
     const reference = new SchemaReference(part);
     if (!reference.read(source, 0, source.length, header !== null)) return null;
-    const stored = await this.#named(reference, source);
+    const stored = await this.#resolveReference(reference, source);
     if (stored === null) return null;
     const rest = source.subarray(reference.end);
-    const content = header === null ? rest : withPlace(stored.schemaType, rest, bytes);
+    const content = header === null ? rest : withMessageIndexes(stored.schemaType, rest, bytes);
     const parsed = await this.#parsed(stored);
     const value = parsed.decode(content);
     const readable = (): unknown => parsed.readable?.(value) ?? value;
@@ -102,7 +102,7 @@ export class Payloads {
     };
   }
 
-  async #named(reference: SchemaReference, source: Uint8Array): Promise<SchemaVersion | null> {
+  async #resolveReference(reference: SchemaReference, source: Uint8Array): Promise<SchemaVersion | null> {
     const registry = await this.#registry();
     try {
       const schema = reference.nameIn(source);
@@ -119,7 +119,7 @@ export class Payloads {
 }
 
 /** Only clients have the encryption keys, so the gateway would write protected data in plaintext. */
-function refuseToEncrypt({ ruleSet, subject }: SchemaVersion): void {
+function rejectEncryptionRules({ ruleSet, subject }: SchemaVersion): void {
   const rules = [...(ruleSet?.domainRules ?? []), ...(ruleSet?.encodingRules ?? [])];
   const rule = rules.find(
     ({ type, mode, disabled }) => type?.startsWith('ENCRYPT') && mode !== 'READ' && disabled !== true,
@@ -130,7 +130,7 @@ function refuseToEncrypt({ ruleSet, subject }: SchemaVersion): void {
 }
 
 /** Prepends the Protobuf message indexes, which came at the end of the header. Empty indexes mean the first message. */
-function withPlace(schemaType: SchemaType, place: Uint8Array, value: Uint8Array): Uint8Array {
+function withMessageIndexes(schemaType: SchemaType, place: Uint8Array, value: Uint8Array): Uint8Array {
   if (schemaType !== 'PROTOBUF') return value;
   return Buffer.concat([place.length === 0 ? Buffer.of(0) : place, value]);
 }

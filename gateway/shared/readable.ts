@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { RecordPart } from '../../engine/protocol/records/schema-reference.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readJsonText } from '../http/json-text.ts';
@@ -18,7 +18,7 @@ interface Readable {
  */
 async function readable(
   payloads: Payloads,
-  record: ReadRecord,
+  record: ConsumerRecord,
   part: RecordPart,
   isForPeople: boolean,
 ): Promise<Readable> {
@@ -35,7 +35,7 @@ async function readable(
   }
   if (!isUtf8(bytes) || bytes.some(isControl)) return { type: 'hex', data: Buffer.from(bytes).toString('hex') };
   const text = new TextDecoder().decode(bytes);
-  return /^\s*[[{]/.test(text) ? jsonOr(text) : { type: 'text', data: text };
+  return /^\s*[[{]/.test(text) ? jsonOrText(text) : { type: 'text', data: text };
 }
 
 /**
@@ -46,7 +46,7 @@ function isControl(byte: number): boolean {
   return byte < 0x20 && (byte < 0x08 || byte > 0x0d) && byte !== 0x1b;
 }
 
-function jsonOr(text: string): Readable {
+function jsonOrText(text: string): Readable {
   try {
     return { type: 'json', data: readJsonText(text) };
   } catch {
@@ -71,7 +71,7 @@ export interface DescribedRecord {
 
 export async function describedRecord(
   payloads: Payloads,
-  record: ReadRecord,
+  record: ConsumerRecord,
   isForPeople = false,
 ): Promise<DescribedRecord> {
   const { topic, partition, offset, timestampMs, headers } = record;
@@ -107,7 +107,7 @@ export interface OriginalPart {
 /** `described` indicates which parts were decoded. */
 export async function originalParts(
   payloads: Payloads,
-  record: ReadRecord,
+  record: ConsumerRecord,
   described: DescribedRecord,
 ): Promise<Record<RecordPart, OriginalPart>> {
   const original = async (part: RecordPart): Promise<OriginalPart> => {

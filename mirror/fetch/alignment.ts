@@ -16,7 +16,7 @@ import { commonEnd, differAt, type EpochEnd } from './divergence.ts';
 import type { MirroredPartition } from './partition.ts';
 
 /** A partition with its source metadata. */
-export interface Located {
+export interface LocatedPartition {
   readonly partition: MirroredPartition;
   readonly sourceTopicId: string;
   readonly sourceEpoch: number;
@@ -31,7 +31,7 @@ export type AlignmentOutcome =
 export const lastFetchWithNames = 12;
 const lookUp = { earliest: -2n, latest: -1n } as const;
 
-interface Entry extends Located {
+interface Entry extends LocatedPartition {
   log: MirroredLog;
   /** The offset up to which both logs agree, as far as is known. */
   commonOffset: number;
@@ -47,7 +47,7 @@ export function retryAfter(code: number, about: string, message: string | null =
 export async function align(
   environment: FetchEnvironment,
   connection: SourceConnection,
-  located: readonly Located[],
+  located: readonly LocatedPartition[],
   startTimeMs: number | null,
 ): Promise<readonly AlignmentOutcome[]> {
   const logs = await environment.destination.alter(
@@ -130,7 +130,7 @@ async function readSourceOffsets({ clock }: FetchEnvironment, connection: Source
   const [starts, ends] = await Promise.all([ask(lookUp.earliest), ask(lookUp.latest)]);
   for (const [entry, start] of starts) {
     const end = ends.get(entry);
-    if (end !== undefined) entry.partition.sourceResponded(Number(start.offset), Number(end.offset), nowMs);
+    if (end !== undefined) entry.partition.onSourceResponse(Number(start.offset), Number(end.offset), nowMs);
   }
 }
 
@@ -145,7 +145,7 @@ async function compareEpochs(connection: SourceConnection, entries: readonly Ent
     if (last !== undefined) asked.set(entry, last.epoch);
   }
   while (asked.size > 0) {
-    const ends = await askEpochEnds(connection, asked);
+    const ends = await fetchEpochEndOffsets(connection, asked);
     const next = new Map<Entry, number>();
     for (const [entry, end] of ends) {
       const epoch = asked.get(entry)!;
@@ -162,7 +162,7 @@ async function compareEpochs(connection: SourceConnection, entries: readonly Ent
   }
 }
 
-async function askEpochEnds(
+async function fetchEpochEndOffsets(
   connection: SourceConnection,
   asked: ReadonlyMap<Entry, number>,
 ): Promise<[Entry, EpochEnd][]> {

@@ -7,7 +7,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { FetchResponse, PartitionData } from '../../engine/protocol/generated/fetch-response.js';
 import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
 import { emptyBytes } from '../../engine/protocol/types.ts';
-import { type AlignmentOutcome, changeOf, type Located, lastFetchWithNames, retryAfter } from './alignment.ts';
+import { type AlignmentOutcome, changeOf, type LocatedPartition, lastFetchWithNames, retryAfter } from './alignment.ts';
 import type { FetchEnvironment, SourceConnection } from './clusters.ts';
 import { committedBatches } from './fetched-batches.ts';
 import type { MirroredPartition } from './partition.ts';
@@ -51,17 +51,18 @@ export interface FetcherOwner {
   ended(fetcher: MirrorFetcher): void;
 }
 
-interface Fetched {
+interface FetchedPartition {
   readonly member: SessionMember;
   readonly afterOffset: number;
   readonly nextOffset: number;
   readonly batches: Uint8Array;
 }
 
-const sizeOf = (fetched: readonly Fetched[]): number => fetched.reduce((sum, { batches }) => sum + batches.length, 0);
+const sizeOf = (fetched: readonly FetchedPartition[]): number =>
+  fetched.reduce((sum, { batches }) => sum + batches.length, 0);
 
-function inAppends(fetched: readonly Fetched[], maxBytes: number): Fetched[][] {
-  const appends: Fetched[][] = [];
+function splitIntoAppends(fetched: readonly FetchedPartition[], maxBytes: number): FetchedPartition[][] {
+  const appends: FetchedPartition[][] = [];
   let room = -1;
   for (const each of fetched) {
     if (each.batches.length > room) {
@@ -113,11 +114,11 @@ export class MirrorFetcher {
     return 3 * this.waitMs;
   }
 
-  add(located: Located): void {
+  add(located: LocatedPartition): void {
     const member = { ...located, fetchOffset: located.partition.endOffset };
     this.members.set(located.partition, member);
     this.session.set(member);
-    this.noteStart(member);
+    this.trackLogStart(member);
   }
 
   /** Does not notify the owner. */
@@ -164,10 +165,12 @@ export class MirrorFetcher {
     if (!isSessionLost) throwIfError(response.errorCode, `a fetch from broker ${this.route.node} of the source`);
     this.session.onResponse(isSessionLost ? 0 : response.sessionId);
     await this.appending;
-    const { fetched, hasUncommitted } = this.take(response, sentMs);
+    const { fetched, hasUncommitted } = this.handleResponse(response, sentMs);
     if (!isSessionLost && response.throttleTimeMs === 0) this.quietUntilMs = sentMs;
     if (fetched.length > 0)
-      this.appending = Promise.all(inAppends(this.staged(fetched), appendBytes).map((some) => this.append(some)));
+      this.appending = Promise.all(
+        splitIntoAppends(this.copyToStaging(fetched), appendBytes).map((some) => this.append(some)),
+      );
     const bytes = sizeOf(fetched);
     const pauseMs = Math.max(
       response.throttleTimeMs,
@@ -177,13 +180,16 @@ export class MirrorFetcher {
     if (pauseMs > 0) await pause(clock, pauseMs);
   }
 
-  private take(response: FetchResponse, sentMs: number): { fetched: Fetched[]; hasUncommitted: boolean } {
-    const fetched = new Map<SessionMember, Fetched>();
+  private handleResponse(
+    response: FetchResponse,
+    sentMs: number,
+  ): { fetched: FetchedPartition[]; hasUncommitted: boolean } {
+    const fetched = new Map<SessionMember, FetchedPartition>();
     let hasUncommitted = false;
     for (const topic of response.responses) {
       for (const data of topic.partitions) {
         const member = this.session.memberOf(topic, data.partitionIndex);
-        const found = member && this.takePartition(member, data, sentMs);
+        const found = member && this.handlePartition(member, data, sentMs);
         if (!found) continue;
         hasUncommitted ||= found.hasUncommitted;
         if (found.batches.length === 0) continue;
@@ -201,7 +207,7 @@ export class MirrorFetcher {
   }
 
   /** Null if the partition has stopped. */
-  private takePartition(member: SessionMember, data: PartitionData, sentMs: number) {
+  private handlePartition(member: SessionMember, data: PartitionData, sentMs: number) {
     const { partition } = member;
     if (data.errorCode !== 0) {
       partition.wasOutOfRange ||= data.errorCode === errorCode.OFFSET_OUT_OF_RANGE;
@@ -210,7 +216,7 @@ export class MirrorFetcher {
     const nowMs = this.environment.clock.wallMs();
     const highWatermark = Number(data.highWatermark);
     partition.quietUntil(this.quietUntilMs);
-    partition.beginsCopy(sentMs);
+    partition.onCopyStart(sentMs);
     const found = committedBatches(data.records ?? emptyBytes, member.fetchOffset, highWatermark);
     // Leader epochs do not reveal a divergence if the source has deleted the diverging records.
     if (found.baseOffset < member.fetchOffset && partition.endOffset > partition.logStartOffset) {
@@ -231,13 +237,13 @@ export class MirrorFetcher {
         retryAfter(errorCode.CORRUPT_MESSAGE, `${partition.name} at the source, offset ${member.fetchOffset}`),
       );
     }
-    partition.sourceResponded(Number(data.logStartOffset), highWatermark, sentMs);
-    this.noteStart(member);
+    partition.onSourceResponse(Number(data.logStartOffset), highWatermark, sentMs);
+    this.trackLogStart(member);
     return found;
   }
 
   /** The next response overwrites the batches. Copying them is cheaper than new memory for each response. */
-  private staged(fetched: readonly Fetched[]): Fetched[] {
+  private copyToStaging(fetched: readonly FetchedPartition[]): FetchedPartition[] {
     const sizeBytes = sizeOf(fetched);
     if (sizeBytes > this.staging.length) this.staging = new Uint8Array(Math.ceil(1.25 * sizeBytes));
     let end = 0;
@@ -250,7 +256,7 @@ export class MirrorFetcher {
   }
 
   /** Never rejects. */
-  private async append(fetched: readonly Fetched[]): Promise<void> {
+  private async append(fetched: readonly FetchedPartition[]): Promise<void> {
     const changes = fetched.map(({ member: { partition }, afterOffset, batches }) => {
       const logStartOffset = this.owner.followsLogStart ? partition.sourceStartOffset : -1;
       return { ...changeOf(partition, logStartOffset), afterOffset, batches };
@@ -267,7 +273,7 @@ export class MirrorFetcher {
         else {
           member.partition.appended(logStartOffset, endOffset);
           member.partition.topic.copiedBytes += batches.length;
-          this.noteStart(member);
+          this.trackLogStart(member);
         }
       });
     } catch (error) {
@@ -278,7 +284,7 @@ export class MirrorFetcher {
     }
   }
 
-  private noteStart(member: SessionMember): void {
+  private trackLogStart(member: SessionMember): void {
     const { logStartOffset, sourceStartOffset } = member.partition;
     if (this.owner.followsLogStart && logStartOffset < sourceStartOffset) this.startsToMove.add(member);
     else this.startsToMove.delete(member);

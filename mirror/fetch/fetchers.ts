@@ -6,7 +6,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
 import type { MirroredTopicReport } from '../../engine/protocol/mirror-report.ts';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
-import { type AlignmentOutcome, align, type Located, lastFetchWithNames } from './alignment.ts';
+import { type AlignmentOutcome, align, type LocatedPartition, lastFetchWithNames } from './alignment.ts';
 import type { FetchEnvironment } from './clusters.ts';
 import { type FetcherOwner, type FetchRoute, MirrorFetcher } from './fetcher.ts';
 import { locate } from './locate.ts';
@@ -55,7 +55,7 @@ export class MirrorFetchers implements FetcherOwner {
     this.options = options;
     this.followsLogStart = options.followsLogStart;
     this.progress = new StoredProgress(options.environment.store);
-    this.saveLater();
+    this.scheduleSave();
   }
 
   /** `topic` is null if the topic does not belong to this mirror. */
@@ -77,7 +77,7 @@ export class MirrorFetchers implements FetcherOwner {
       if (state.partitions.has(index)) continue;
       const partition = new MirroredPartition(state, index, leaderEpoch, nowMs);
       state.partitions.set(index, partition);
-      this.alignSoon(partition);
+      this.scheduleAlignment(partition);
     }
   }
 
@@ -127,7 +127,7 @@ export class MirrorFetchers implements FetcherOwner {
       const error = outcome.kind === 'retry' ? outcome.error : null;
       partition.interrupted(error);
       if (error !== null) this.warn(error);
-      this.alignSoon(partition);
+      this.scheduleAlignment(partition);
     }
   }
 
@@ -156,7 +156,7 @@ export class MirrorFetchers implements FetcherOwner {
     this.progress.save(partition, this.options.environment.clock.wallMs());
   }
 
-  private saveLater(): void {
+  private scheduleSave(): void {
     const { definition, environment } = this.options;
     this.saveTimer = environment.clock.schedule(Math.min(definition.refreshIntervalMs, maxSaveIntervalMs), () => {
       const nowMs = environment.clock.wallMs();
@@ -164,7 +164,7 @@ export class MirrorFetchers implements FetcherOwner {
         partition.quietUntil(fetcher.quietUntilMs);
         this.progress.saveIfChanged(partition, nowMs);
       }
-      this.saveLater();
+      this.scheduleSave();
     });
   }
 
@@ -193,22 +193,23 @@ export class MirrorFetchers implements FetcherOwner {
         'a mirrored partition has failed',
       );
     }
-    if (partition.mayRecoverByItself) this.checkAgainLater(partition);
+    if (partition.mayRecoverByItself) this.scheduleRecheck(partition);
     if (reason !== 'recreated' || !isFirst) return;
     // Stop the topic's other partitions too, because an empty one cannot detect that its topic was recreated.
     for (const other of partition.topic.partitions.values()) {
       const fetcher = this.fetcherOf.get(other);
       fetcher?.remove(other);
-      if (fetcher !== undefined) this.stopped(other, { kind: 'failed', reason, message: recreatedWith(partition) });
+      if (fetcher !== undefined)
+        this.stopped(other, { kind: 'failed', reason, message: recreatedTopicText(partition) });
     }
   }
 
-  private checkAgainLater(partition: MirroredPartition): void {
+  private scheduleRecheck(partition: MirroredPartition): void {
     const { definition, environment } = this.options;
     this.failed.add(partition);
     this.recheckTimer ??= environment.clock.schedule(definition.refreshIntervalMs, () => {
       this.recheckTimer = undefined;
-      for (const each of this.failed) this.alignSoon(each);
+      for (const each of this.failed) this.scheduleAlignment(each);
       this.failed.clear();
     });
   }
@@ -223,7 +224,7 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   /** The backoff grows with consecutive rounds. */
-  private alignSoon(partition: MirroredPartition): void {
+  private scheduleAlignment(partition: MirroredPartition): void {
     const { clock } = this.options.environment;
     this.waiting.add(partition);
     if (this.alignTimer !== undefined) return;
@@ -261,7 +262,7 @@ export class MirrorFetchers implements FetcherOwner {
     await Promise.all(Array.from(byLeader, ([node, located]) => this.alignWith(node, located)));
   }
 
-  private async alignWith(node: number, all: readonly Located[]): Promise<void> {
+  private async alignWith(node: number, all: readonly LocatedPartition[]): Promise<void> {
     const { definition, environment } = this.options;
     const connection = environment.source.connect(node);
     let from = 0;
@@ -275,7 +276,8 @@ export class MirrorFetchers implements FetcherOwner {
           outcomes[at]!.kind === 'aligned' ? [] : [[partition, outcomes[at]!] as const],
         );
         // Failures come first, because one of them may concern the whole topic.
-        for (const [partition, outcome] of await this.confirmed(new Map(others))) this.stopped(partition, outcome);
+        for (const [partition, outcome] of await this.confirmFailures(new Map(others)))
+          this.stopped(partition, outcome);
         this.startAll(
           node,
           knowsIds,
@@ -293,7 +295,7 @@ export class MirrorFetchers implements FetcherOwner {
   }
 
   /** Offsets and epochs are requested by topic name, so they may belong to a topic that was just recreated. */
-  private async confirmed(outcomes: Map<MirroredPartition, AlignmentOutcome>): Promise<typeof outcomes> {
+  private async confirmFailures(outcomes: Map<MirroredPartition, AlignmentOutcome>): Promise<typeof outcomes> {
     const { definition, environment } = this.options;
     const failed = [...outcomes.keys()].filter((partition) => outcomes.get(partition)!.kind === 'failed');
     if (failed.length === 0) return outcomes;
@@ -305,7 +307,7 @@ export class MirrorFetchers implements FetcherOwner {
     for (const partition of partitions) this.stopped(partition, { kind: 'retry', error: (error as Error).message });
   }
 
-  private startAll(node: number, knowsIds: boolean, aligned: readonly Located[]): void {
+  private startAll(node: number, knowsIds: boolean, aligned: readonly LocatedPartition[]): void {
     const created: MirrorFetcher[] = [];
     for (const [topic, some] of Map.groupBy(aligned, ({ partition }) => partition.topic)) {
       const route = { node, usesIds: knowsIds && some[0]!.sourceTopicId !== zeroUuid };
@@ -317,8 +319,8 @@ export class MirrorFetchers implements FetcherOwner {
         const { partition } = located;
         if (partition.isReleased) continue;
         if (recreated !== undefined)
-          this.fail(partition, { kind: 'failed', reason: 'recreated', message: recreatedWith(recreated) });
-        else if (!partition.aligned()) this.checkAgainLater(partition);
+          this.fail(partition, { kind: 'failed', reason: 'recreated', message: recreatedTopicText(recreated) });
+        else if (!partition.aligned()) this.scheduleRecheck(partition);
         else {
           const fetcher = this.fetcherFor(route, created);
           fetcher.add(located);
@@ -350,6 +352,6 @@ function topicNames(partitions: readonly MirroredPartition[]): string[] {
   return [...new Set(partitions.map(({ topic }) => topic.name))];
 }
 
-function recreatedWith({ index }: MirroredPartition): string {
+function recreatedTopicText({ index }: MirroredPartition): string {
   return `The source's topic was recreated, as partition ${index} shows.`;
 }

@@ -2,11 +2,11 @@
 import { zeroUuid } from '../../engine/base/brands.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { MetadataResponse, MetadataResponseTopic } from '../../engine/protocol/generated/metadata-response.js';
-import { type AlignmentOutcome, type Located, retryAfter } from './alignment.ts';
+import { type AlignmentOutcome, type LocatedPartition, retryAfter } from './alignment.ts';
 import type { FetchedTopic, MirroredPartition } from './partition.ts';
 
 export interface Locations {
-  readonly byLeader: ReadonlyMap<number, readonly Located[]>;
+  readonly byLeader: ReadonlyMap<number, readonly LocatedPartition[]>;
   readonly others: readonly (readonly [MirroredPartition, AlignmentOutcome])[];
 }
 
@@ -15,7 +15,7 @@ export function locate(
   metadata: MetadataResponse,
   clusterId: string,
 ): Locations {
-  const byLeader = new Map<number, Located[]>();
+  const byLeader = new Map<number, LocatedPartition[]>();
   const others: [MirroredPartition, AlignmentOutcome][] = [];
   const topics = new Map(metadata.topics.map((topic) => [topic.name, topic]));
   for (const [topic, some] of Map.groupBy(partitions, (partition) => partition.topic)) {

@@ -156,7 +156,7 @@ export class MirroredPartition {
     this.caughtUpMs = Math.min(this.caughtUpMs, progress.caughtUpMs);
     this.isMeasured = progress.isMeasured;
     this.isTimeKnown = progress.isMeasured;
-    if (progress.failure !== null) this.enter('FAILED', progress.failure);
+    if (progress.failure !== null) this.transitionTo('FAILED', progress.failure);
   }
 
   /**
@@ -187,7 +187,7 @@ export class MirroredPartition {
     if (this.lagRecords === 0) this.caughtUpMs = Math.max(this.caughtUpMs, atMs);
   }
 
-  sourceResponded(startOffset: number, endOffset: number, nowMs: number): void {
+  onSourceResponse(startOffset: number, endOffset: number, nowMs: number): void {
     this.sourceStartOffset = startOffset;
     this.sourceEndOffset = endOffset;
     this.isMeasured = true;
@@ -207,7 +207,7 @@ export class MirroredPartition {
   }
 
   /** An empty log cannot have missed earlier tombstones. */
-  beginsCopy(nowMs: number): void {
+  onCopyStart(nowMs: number): void {
     if (this.endOffset > this.logStartOffset || this.topic.tombstoneRetentionMs === null) return;
     this.caughtUpMs = nowMs;
     this.isFirstCopy = true;
@@ -220,7 +220,7 @@ export class MirroredPartition {
   aligned(): boolean {
     assert(this.lastFailure?.reason !== 'compacted', 'mirror: a log that may lack tombstones is aligned');
     if (this.lastFailure?.reason === 'diverged' && this.lastFailure.endOffset === this.endOffset) return false;
-    this.enter('MIRRORING', null);
+    this.transitionTo('MIRRORING', null);
     this.error = null;
     this.wasOutOfRange = false;
     return true;
@@ -229,12 +229,12 @@ export class MirroredPartition {
   /** Requires realignment before the next fetch. A failed partition stays failed until then. */
   interrupted(error: string | null): void {
     this.error = error;
-    if (this.current === 'MIRRORING') this.enter('LOG_ALIGNMENT', null);
+    if (this.current === 'MIRRORING') this.transitionTo('LOG_ALIGNMENT', null);
   }
 
   fail(reason: FailureReason, message: string, recoveryOffset = -1): void {
     this.error = null;
-    this.enter('FAILED', { partition: this.index, reason, message, endOffset: this.endOffset, recoveryOffset });
+    this.transitionTo('FAILED', { partition: this.index, reason, message, endOffset: this.endOffset, recoveryOffset });
   }
 
   /** This broker no longer mirrors the partition in this leader epoch. */
@@ -244,7 +244,7 @@ export class MirroredPartition {
     if (this.lastFailure !== null) this.topic.failed.get(this.lastFailure.reason)!.delete(this);
   }
 
-  private enter(state: MirrorPartitionState, failure: PartitionFailure | null): void {
+  private transitionTo(state: MirrorPartitionState, failure: PartitionFailure | null): void {
     assert(!this.isReleased, 'mirror: a released partition changes its state');
     assert(legalTransitions[this.current].includes(state), `mirror: a partition goes from ${this.current} to ${state}`);
     const { failed } = this.topic;

@@ -4,10 +4,10 @@
  */
 import type { RequestOf } from '../../client/api.ts';
 import type { apiKey } from '../../engine/protocol/api-table.ts';
-import type { Located } from './alignment.ts';
+import type { LocatedPartition } from './alignment.ts';
 
 /** One membership of a partition in a session. Responses for an earlier membership are ignored. */
-export interface SessionMember extends Located {
+export interface SessionMember extends LocatedPartition {
   /** Ahead of the log end offset while an append is in flight. */
   fetchOffset: number;
 }

@@ -1,7 +1,7 @@
 /** The task that copies ACLs. */
 import { createAcls, deleteAcls, describeAcls } from '../../client/acls.ts';
-import { isBrokersTopic } from '../../engine/metadata/image/states.ts';
-import { inPieces } from '../../operations/in-pieces.ts';
+import { isSystemTopic } from '../../engine/metadata/image/states.ts';
+import { inChunks } from '../../operations/in-chunks.ts';
 import { mirrorsOfTopics } from '../../operations/mirror/topics.ts';
 import type { AclPlanner, MirroredNames } from './acl-plan.ts';
 import type { Findings } from './findings.ts';
@@ -25,8 +25,8 @@ export async function syncAcls(context: SyncContext, planner: AclPlanner, findin
   const local = await describeAcls(context.local);
   if (local === null) throw new FatalSyncError('this cluster has no authorizer');
   const { create, remove } = planner.plan(source, local, scope, findings);
-  for (const some of inPieces(create)) await createAcls(context.local, some);
-  for (const some of inPieces(remove)) await deleteAcls(context.local, some);
+  for (const some of inChunks(create)) await createAcls(context.local, some);
+  for (const some of inChunks(remove)) await deleteAcls(context.local, some);
 }
 
 /** The prefixes of patterns such as `orders-.*`. An exclusion could match any name, so then there are none. */
@@ -41,7 +41,7 @@ async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
   const { topics } = await listSource(context, null);
   const [isSelected, own] = [topicSelection(definition), context.ownTopics()];
   const isOther = (name: string) =>
-    !own.has(name) && !isBrokersTopic(name) && (name !== schemasTopic || definition.schemaRegistryUrl === null);
+    !own.has(name) && !isSystemTopic(name) && (name !== schemasTopic || definition.schemaRegistryUrl === null);
   const here = await context.local.admin.listTopics();
   const others = here.visible
     .filter(({ isInternal }) => !isInternal)

@@ -44,11 +44,11 @@ export async function listTopics(client: Client, names: readonly string[] | null
   return {
     clusterId: response.clusterId,
     brokerIds: response.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b),
-    topics: new Map(response.topics.map(listed).map((topic) => [topic.name, topic])),
+    topics: new Map(response.topics.map(toListedTopic).map((topic) => [topic.name, topic])),
   };
 }
 
-function listed({ name, errorCode, topicId, partitions }: MetadataResponse['topics'][number]): ListedTopic {
+function toListedTopic({ name, errorCode, topicId, partitions }: MetadataResponse['topics'][number]): ListedTopic {
   // A partition has additional replicas during a reassignment.
   const minReplicas = partitions.reduce((min, { replicaNodes }) => Math.min(min, replicaNodes.length), Infinity);
   return {

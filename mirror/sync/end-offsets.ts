@@ -1,5 +1,5 @@
 /** Checks that the source's logs have stopped growing and are fully mirrored. */
-import { isError, type Outcome, partitionName } from '../../client/ask-leaders.ts';
+import { isError, type Outcome, partitionName } from '../../client/call-leaders.ts';
 import type { FoundOffset, OffsetRequest } from '../../client/list-offsets.ts';
 import { mirrorNameKey } from '../../engine/base/mirror.ts';
 import { hasOwnRetention } from '../../engine/base/mirror-selection.ts';

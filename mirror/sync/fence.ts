@@ -18,7 +18,7 @@ import {
 } from '../../engine/security/acl-codes.ts';
 import type { AclContent } from '../../engine/security/acl-filter.ts';
 import { namesText } from '../../operations/balance/explain.ts';
-import { inPieces } from '../../operations/in-pieces.ts';
+import { inChunks } from '../../operations/in-chunks.ts';
 import { listTopics } from './described-topics.ts';
 import { topicSelection } from './selection.ts';
 import { sourceSettings } from './source-connection.ts';
@@ -88,7 +88,7 @@ export async function fenceSource(context: SyncContext, names: readonly string[]
     const missing = topics.filter((topic) => !fenced.has(topic));
     for (const topic of missing) fencesIn(context.options.store).set(topic, {});
     const added = missing.flatMap((topic) => [fenceOf(topic, markPrincipal), fenceOf(topic)]);
-    for (const some of inPieces(added)) await context.fromSource((source) => createAcls(source, some));
+    for (const some of inChunks(added)) await context.fromSource((source) => createAcls(source, some));
     return missing.length > 0;
   } catch (error) {
     if (!(error instanceof KafkaError) || error.isRetriable) throw error;
@@ -119,7 +119,7 @@ export async function unfenceSource(
     // Brokers of level 1 did not mark their fences.
     const unmarked = definition.level === undefined ? acls.filter((acl) => deniesWrites(acl)) : [];
     const removed = [...new Set([...unmarked, ...fenceAcls(acls)])];
-    for (const some of inPieces(removed)) await deleteAcls(source, some);
+    for (const some of inChunks(removed)) await deleteAcls(source, some);
     for (const topic of fences.keys()) if (isWanted(topic)) fences.delete(topic);
     const unfenced = [...new Set(removed.map(({ resourceName }) => resourceName))].sort();
     return { blockers: [], isFatal: false, groupCount: 0, unfenced };
@@ -140,7 +140,7 @@ export async function removeLocalFence(context: SyncContext, topics: ReadonlyMap
   const ofSource = unmarked.length > 0 && context.definition.copiesAcls ? await context.fromSource(describeAcls) : [];
   const sourceKeys = new Set(ofSource?.map(aclKey));
   const removed = [...unmarked.filter((acl) => !sourceKeys.has(aclKey(acl))), ...marked];
-  for (const some of inPieces(removed)) {
+  for (const some of inChunks(removed)) {
     await deleteAcls(context.local, some);
     logger.info(
       { mirror, topics: [...new Set(some.map(({ resourceName }) => resourceName))] },

@@ -43,21 +43,21 @@ export class Findings {
   }
 
   get skipped(): string[] {
-    return sentencesOf(this.having('refuse', 'block', 'skip'));
+    return sentencesOf(this.withSeverity('refuse', 'block', 'skip'));
   }
 
   /** Permanent blockers come first. */
   get blockers(): string[] {
-    return sentencesOf(this.having('refuse', 'block', 'wait'));
+    return sentencesOf(this.withSeverity('refuse', 'block', 'wait'));
   }
 
   /** The blockers that indicate a fault, excluding those expected while applications still use the source. */
   get failures(): string[] {
-    return sentencesOf(this.having('refuse', 'block'));
+    return sentencesOf(this.withSeverity('refuse', 'block'));
   }
 
   get failedTopics(): Set<string> {
-    return new Set(this.having('refuse', 'block').flatMap(({ topic }) => topic ?? []));
+    return new Set(this.withSeverity('refuse', 'block').flatMap(({ topic }) => topic ?? []));
   }
 
   get isBlocked(): boolean {
@@ -112,7 +112,7 @@ export class Findings {
     this.entries.push({ ...this.subject, severity, sentence });
   }
 
-  private having(...severities: readonly Severity[]): Entry[] {
+  private withSeverity(...severities: readonly Severity[]): Entry[] {
     return severities.flatMap((wanted) => this.entries.filter(({ severity }) => severity === wanted));
   }
 }

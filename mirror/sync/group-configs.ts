@@ -7,7 +7,7 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
-import { inPieces } from '../../operations/in-pieces.ts';
+import { inChunks } from '../../operations/in-chunks.ts';
 import { describeEach, resourcesPerRequest } from './described-topics.ts';
 import type { Findings } from './findings.ts';
 import { groupSelection } from './selection.ts';
@@ -35,7 +35,7 @@ export class GroupConfigs {
     const active = new Set(
       localGroups.filter(({ groupState }) => !/^(Empty|Dead)$/.test(groupState)).map(({ groupId }) => groupId),
     );
-    for (const some of inPieces([...names], resourcesPerRequest)) {
+    for (const some of inChunks([...names], resourcesPerRequest)) {
       const described = await context.fromSource((source) => describeEach(source, resourceType.group, some));
       await inParallel(described, requestsAtOnce, async ([group, configs]) => {
         if (!(configs instanceof KafkaError)) {

@@ -1,5 +1,5 @@
 /** The task that copies the offsets and configs of groups. */
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { anyOf } from '../../engine/base/mirror-selection.ts';
@@ -64,7 +64,7 @@ export class GroupSync {
     const localGroups = positions.size + copied.size === 0 ? [] : await context.local.admin.groups();
     const here = new Map(localGroups.map((group) => [group.groupId, group]));
     for (const { groupId } of positions.keys()) copied.delete(groupId);
-    await this.checkFormer(copied, here, own, findings);
+    await this.checkPreviouslyCopied(copied, here, own, findings);
     findings.count = [...positions].filter(([{ groupId: group }, all]) =>
       all.some(({ topic }) => scope?.needs({ topic, group }) ?? true),
     ).length;
@@ -103,7 +103,7 @@ export class GroupSync {
           : this.activity.blocker(group, needed, scope?.quietMs ?? 0, performance.now());
         if (blocker !== null) findings.wait(blocker);
         const isEmpty = scope === undefined ? group.groupState === 'Empty' : !isActive;
-        if (isShareGroup(group) && isEmpty) await this.checkRepeats(groupId, needed, findings);
+        if (isShareGroup(group) && isEmpty) await this.checkRedeliveries(groupId, needed, findings);
       });
     });
     return found;
@@ -113,7 +113,7 @@ export class GroupSync {
    * Checks previously copied groups that this run did not copy. Listings omit unauthorized groups, so each is requested
    * by name.
    */
-  private async checkFormer(
+  private async checkPreviouslyCopied(
     former: ReadonlyMap<string, ReadonlySet<string>>,
     here: Groups,
     own: Topics,
@@ -151,7 +151,7 @@ export class GroupSync {
   }
 
   /** A promotion must not redeliver records, but per-record state cannot be read from the source. */
-  private async checkRepeats(group: string, positions: readonly PartitionPosition[], findings: Findings) {
+  private async checkRedeliveries(group: string, positions: readonly PartitionPosition[], findings: Findings) {
     const count = await this.context.fromSource((source) => countFinished(source, group, positions));
     if (count === 0) return;
     findings.block(

@@ -1,5 +1,5 @@
 /** Which of a group's offsets are written here, and with what values. Pure. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import * as shape from '../../engine/base/json-shapes.ts';
 import { truncatedOffsetMetadata } from '../../engine/base/mirror.ts';

@@ -57,7 +57,7 @@ export function planSchemas(state: RegistryState, { versions, configs }: Registr
   const contexts = new Set(changed.map(({ subject }) => splitSubject(subject).context));
   const records: StoredRecord[] = [];
   for (const context of contexts) {
-    if (context !== defaultContext && !state.isNoted(context))
+    if (context !== defaultContext && !state.hasContextRecord(context))
       records.push({ kind: 'context', context, isThere: true });
   }
   for (const value of changed) records.push({ kind: 'schema', subject: value.subject, version: value.version, value });

@@ -1,6 +1,6 @@
 import type { MirrorDefinition } from '../../engine/base/mirror.ts';
 import { anyOf, matchesTopics, type Selection, type TopicPatterns } from '../../engine/base/mirror-selection.ts';
-import { isBrokersTopic } from '../../engine/metadata/image/states.ts';
+import { isSystemTopic } from '../../engine/metadata/image/states.ts';
 
 /** The topic of this cluster's schema registry. */
 export const schemasTopic = '_schemas';
@@ -8,7 +8,7 @@ export const schemasTopic = '_schemas';
 /** Throws PatternError. */
 export function topicSelection(patterns: TopicPatterns): Selection {
   const matches = matchesTopics(patterns);
-  return (name) => !isBrokersTopic(name) && matches(name);
+  return (name) => !isSystemTopic(name) && matches(name);
 }
 
 /** Throws PatternError. */

@@ -1,7 +1,7 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
 import * as shape from '../../engine/base/json-shapes.ts';
 import { decodeRecord } from '../../gateway/registry/stored-records.ts';
-import { defaultContext, normalSubject, splitSubject, subjectIn } from '../../gateway/registry/subjects.ts';
+import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '../../gateway/registry/subjects.ts';
 import type { Config, SchemaVersion } from '../../gateway/registry/types.ts';
 import { inParallel } from '../../operations/backup/in-parallel.ts';
 import type { Findings } from './findings.ts';
@@ -30,7 +30,7 @@ export class SourceSchemas {
   async read(registry: RegistryClient, findings: Findings): Promise<RegistryContent> {
     const listed = await registry.get('/subjects?deleted=true', shape.listOf(shape.text));
     if (listed === null) throw new Error("the source's registry responds to GET /subjects with status 404");
-    const subjects = new Set(listed.map(normalSubject));
+    const subjects = new Set(listed.map(normalizeSubject));
     for (const subject of this.known.keys()) if (!subjects.has(subject)) this.known.delete(subject);
     this.totalLength = 0;
     const content: RegistryContent = { versions: [], configs: new Map() };

@@ -1,5 +1,5 @@
 /** The source's topics, and whether they are still those that the mirror has copied. */
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { sourceTopicIdKey } from '../../engine/base/mirror.ts';

@@ -1,6 +1,6 @@
 /** State shared by the coordinator's tasks. */
 
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { Logger } from '../../engine/base/logger.ts';
 import { type ClientProperties, type MirrorDefinition, mirrorNameKey } from '../../engine/base/mirror.ts';

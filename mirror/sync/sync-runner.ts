@@ -31,7 +31,7 @@ const lastSuccessShape = shape.fields<LastSuccess>({
 export class SyncRunner {
   private readonly context: SyncContext;
   private readonly work: TaskWork;
-  private readonly turns = new Semaphore(() => 1);
+  private readonly mutex = new Semaphore(() => 1);
   private last: SyncReport;
   private readonly successes: MirrorTable<LastSuccess>;
   private wasBlocked = true;
@@ -58,7 +58,7 @@ export class SyncRunner {
 
   /** Resolves when the runs that have been requested so far have ended. */
   idle(): Promise<void> {
-    return this.turns.run(async () => undefined);
+    return this.mutex.run(async () => undefined);
   }
 
   /** Resolves when the context is closed. */
@@ -73,22 +73,22 @@ export class SyncRunner {
 
   /** Never rejects: a failure is one of the blockers. */
   run(kind: RunKind, scope?: PromotionScope): Promise<Findings> {
-    return this.turns.run(async () => {
+    return this.mutex.run(async () => {
       const [findings, startMs] = [new Findings(), Date.now()];
       try {
         await this.context.readStore(findings);
         await this.work(findings, kind, scope);
-        this.succeeded(findings, startMs);
+        this.recordSuccess(findings, startMs);
       } catch (error) {
         addFailure(findings, `The mirror cannot copy ${this.last.task}`, error);
-        if (!this.context.signal.aborted) this.failed((error as Error).message);
+        if (!this.context.signal.aborted) this.recordFailure((error as Error).message);
       }
       this.wasBlocked = findings.isBlocked;
       return findings;
     });
   }
 
-  private succeeded({ count, missingCount, skipped, failures: blockers }: Findings, startMs: number): void {
+  private recordSuccess({ count, missingCount, skipped, failures: blockers }: Findings, startMs: number): void {
     const { name: mirror, logger } = this.context.options;
     const { task, error, skipped: before } = this.last;
     if (error !== null) logger.info({ mirror, task }, 'a mirror task has recovered');
@@ -98,7 +98,7 @@ export class SyncRunner {
     this.successes.set(task, { atMs: startMs, blockers, missingCount });
   }
 
-  private failed(error: string): void {
+  private recordFailure(error: string): void {
     const { name: mirror, logger } = this.context.options;
     if (this.last.error === null) logger.warn({ mirror, task: this.last.task, error }, 'a mirror task failed');
     this.last = { ...this.last, error };

@@ -12,7 +12,7 @@ export interface DescribedValue {
   readonly configSource: number;
 }
 
-export interface LeftOutConfig {
+export interface OmittedConfig {
   readonly key: string;
   /** The end of a sentence that begins with "… is not copied, because". */
   readonly reason: string;
@@ -23,7 +23,7 @@ export interface LeftOutConfig {
 export interface CopiedConfigs {
   readonly configs: Map<string, string>;
   /** Only configs that the source's topic or brokers set. */
-  readonly leftOut: LeftOutConfig[];
+  readonly leftOut: OmittedConfig[];
 }
 
 export interface ConfigUpdate {
@@ -41,7 +41,7 @@ const oldTimestampLimit = 'message.timestamp.difference.max.ms';
  * Whether a source default differs from ours and must be copied. Kafka also reports a `segment.ms` derived from
  * `log.roll.hours` as a default.
  */
-function isOtherDefault(key: string, value: string): boolean {
+function isDifferentDefault(key: string, value: string): boolean {
   return ['segment.ms', ...timestampLimits].includes(key) && value !== String(topicKeys.get(key)!.defaultValue);
 }
 
@@ -62,7 +62,7 @@ export function copiedConfigs(definition: ConfigExclusions, described: readonly 
   const copied: CopiedConfigs = { configs: new Map(), leftOut: [] };
   for (const { name: key, value, configSource: source } of withCurrentLimits(described)) {
     const isDefault = source === configSource.default;
-    if (value === null || (isDefault && !retentionKeys.includes(key) && !isOtherDefault(key, value))) continue;
+    if (value === null || (isDefault && !retentionKeys.includes(key) && !isDifferentDefault(key, value))) continue;
     const exclusion = configExclusion(definition, key);
     const reason = exclusion ?? whyUnsupported(key, value);
     if (reason === null) copied.configs.set(key, value);

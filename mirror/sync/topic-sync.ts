@@ -9,7 +9,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
 import { countText } from '../../operations/count-text.ts';
-import { inPieces } from '../../operations/in-pieces.ts';
+import { inChunks } from '../../operations/in-chunks.ts';
 import { advanceProducerIds, firstProducerId } from '../../operations/producer-ids.ts';
 import {
   type ConfigsOrError,
@@ -58,8 +58,8 @@ export async function syncTopics(
   findings.count = own.size;
   // Always query the same broker, because a topic's effective configs depend on that broker's defaults.
   const run = new TopicRun(context, findings, brokerIds[0]!, onAdded);
-  for (const some of inPieces(added, resourcesPerRequest)) await run.add(some);
-  for (const some of inPieces(followed, resourcesPerRequest)) await run.follow(some, own);
+  for (const some of inChunks(added, resourcesPerRequest)) await run.add(some);
+  for (const some of inChunks(followed, resourcesPerRequest)) await run.follow(some, own);
   run.reportUnsupportedConfigs();
   findings.missingCount = findings.failedTopics.intersection(new Set(added.map(({ name }) => name))).size;
   findings.isEarly = findings.missingCount > 0;
@@ -96,7 +96,7 @@ class TopicRun {
   async add(listed: readonly ListedTopic[]): Promise<void> {
     const { context, findings } = this;
     const sources = await this.describeAtSource(listed.filter((topic) => !this.isLeftToSchemaTask(topic)));
-    const locals = await this.describeHere(sources.map(({ name }) => name));
+    const locals = await this.describeLocally(sources.map(({ name }) => name));
     const opposingMirrors = await this.opposingMirrors(sources);
     const mirror = { name: context.options.name, ...context.definition, opposingMirrors };
     const chosen = {
@@ -232,7 +232,7 @@ class TopicRun {
   }
 
   /** Omits topics that do not exist. */
-  private async describeHere(names: readonly string[]): Promise<Map<string, TopicWithConfigs | KafkaError>> {
+  private async describeLocally(names: readonly string[]): Promise<Map<string, TopicWithConfigs | KafkaError>> {
     const { topics } = await listTopics(this.context.local, names);
     const found = [...topics.values()].filter((topic) => topic.errorCode !== errorCode.UNKNOWN_TOPIC_OR_PARTITION);
     const existing = found.map(({ name }) => name);

@@ -32,7 +32,7 @@ export function decodeDocument<T>(bytes: Uint8Array, shape: Shape<T>, name: stri
   if (Number(version) !== formatVersion) {
     throw new CommandError(`${name} has format version ${version}; this Millrace reads version ${formatVersion}`);
   }
-  return checked(text.slice(line.length).trimEnd(), checksum!, shape, name);
+  return verifyAndParse(text.slice(line.length).trimEnd(), checksum!, shape, name);
 }
 
 export function encodePart(value: unknown): { readonly name: string; readonly bytes: () => Uint8Array } {
@@ -48,7 +48,7 @@ export function decodePart<T>(bytes: Uint8Array, checksum: string, shape: Shape<
   } catch (error) {
     throw new DamagedBackup(`${name} is damaged: ${(error as Error).message}`);
   }
-  return checked(json, checksum, shape, name);
+  return verifyAndParse(json, checksum, shape, name);
 }
 
 function jsonOf(value: unknown): string {
@@ -57,7 +57,7 @@ function jsonOf(value: unknown): string {
   throw new CommandError(`A list of the backup would have more than ${maxDocumentBytes} bytes; use --topics`);
 }
 
-function checked<T>(json: string, checksum: string, shape: Shape<T>, name: string): T {
+function verifyAndParse<T>(json: string, checksum: string, shape: Shape<T>, name: string): T {
   if (hash('sha256', json) !== checksum) throw new DamagedBackup(`${name} is damaged: its checksum is wrong`);
   try {
     return shape(JSON.parse(json));

@@ -51,10 +51,10 @@ export function batchesOf(moves: readonly PlannedReassignment[], bytesPerSecond:
 const sizeOf = ({ of }: PlannedReassignment): number => of.sizeBytes;
 
 export function batchOf(moves: readonly PlannedReassignment[]): ReassignmentBatch {
-  return { moves, bytes: sumOf(moves, copiedBytes), busiestBytes: busiest(moves, sizeOf) };
+  return { moves, bytes: sumOf(moves, copiedBytes), busiestBytes: largestFlow(moves, sizeOf) };
 }
 
-function busiest(moves: readonly PlannedReassignment[], size: (move: PlannedReassignment) => number): number {
+function largestFlow(moves: readonly PlannedReassignment[], size: (move: PlannedReassignment) => number): number {
   const flows = new Flows();
   for (const move of moves) flows.add(move, Infinity, size);
   return flows.max;
@@ -65,7 +65,7 @@ function busiest(moves: readonly PlannedReassignment[], size: (move: PlannedReas
  * by that much, or a busy partition's new replica never catches up.
  */
 export function liveBytesPerSecond(moves: readonly PlannedReassignment[]): number {
-  return busiest(moves, (move) => {
+  return largestFlow(moves, (move) => {
     const followers = move.of.replicas.length - 1 + addingBrokers(move).length;
     return (move.of.inBytesPerSecond * followers) / Math.max(1, addingBrokers(move).length);
   });

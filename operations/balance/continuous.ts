@@ -1,6 +1,6 @@
 /** Keeps a cluster balanced, without moving partitions for peaks and noise. */
 import { errorName } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { unmetGoals } from './explain.ts';

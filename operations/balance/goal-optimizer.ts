@@ -77,7 +77,7 @@ class GoalOptimizer {
       const cause = imbalanceOf(brokerLoad, measure);
       const side = brokerLoad.side(measure);
       this.reassignSingly(brokerLoad, side, means, cause);
-      while (!brokerLoad.isTolerated(measure) && this.exchangeOnce(brokerLoad, side, means, cause));
+      while (!brokerLoad.isTolerated(measure) && this.swapOnce(brokerLoad, side, means, cause));
     }
   }
 
@@ -118,7 +118,7 @@ class GoalOptimizer {
   }
 
   /** Swaps a heavy partition with a light one, for when any single move would unbalance another measure. */
-  private exchangeOnce(brokerLoad: BrokerLoadModel, side: number, means: MoveKind, cause: Imbalance): boolean {
+  private swapOnce(brokerLoad: BrokerLoadModel, side: number, means: MoveKind, cause: Imbalance): boolean {
     const { measure } = this;
     if (brokerLoad.side(measure) !== side) return false;
     const partners = this.members

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
+import { byTopic, isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { throwIfError } from '../../client/errors.ts';
-import { alterReassignments, listReassignments, type RefusedReassignment } from '../../client/reassignments.ts';
+import { alterReassignments, listReassignments, type RejectedReassignment } from '../../client/reassignments.ts';
 import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { pause } from '../pause.ts';
@@ -18,7 +18,7 @@ import {
   type BrokerDisks,
   type ClusterSurvey,
   readDisks,
-  readMinimums,
+  readMinIsr,
   Surveyor,
   topicsOf,
 } from './survey.ts';
@@ -96,12 +96,12 @@ export class LiveCluster implements ReassignableCluster {
     const { client } = this;
     let survey = await this.survey();
     const endMeasuring =
-      sampleMs > 0 ? await beginMeasuring(client, upIn(survey), [...survey.partitions.values()]) : null;
+      sampleMs > 0 ? await beginMeasuring(client, liveBrokerIds(survey), [...survey.partitions.values()]) : null;
     if (endMeasuring !== null) {
       await this.sleep(sampleMs);
       survey = await this.survey();
     }
-    const disks = await this.disksOf(upIn(survey));
+    const disks = await this.disksOf(liveBrokerIds(survey));
     const sizes = new Map<string, number>();
     for (const [name, { replicas, leader }] of survey.partitions) {
       // The leader's log is what gets copied.
@@ -109,7 +109,7 @@ export class LiveCluster implements ReassignableCluster {
       sizes.set(name, sizeOn(leader) ?? Math.max(0, ...replicas.map((id) => sizeOn(id) ?? 0)));
     }
     const traffic = await endMeasuring?.(sizes);
-    const minimumOf = await readMinimums(client, survey);
+    const minimumOf = await readMinIsr(client, survey);
     const partitions = [...survey.partitions].map(([name, placement]) => ({
       ...placement,
       ...(traffic?.get(name) ?? noTraffic),
@@ -127,11 +127,11 @@ export class LiveCluster implements ReassignableCluster {
     // In this order, a move that just finished is not mistaken for a cancelled one.
     const moving = await listReassignments(this.client);
     const survey = await this.survey();
-    const up = upIn(survey);
+    const up = liveBrokerIds(survey);
     const responses = await Promise.all(up.map(async (broker) => ({ broker, ms: await this.responseTimeMs(broker) })));
     const slowest = responses.reduce((a, b) => (b.ms > a.ms ? b : a), { broker: -1, ms: 0 });
     const copying = moves.filter(({ of }) => moving.has(partitionName(of)));
-    const lackingBytes = await this.lackingBytes(copying, survey);
+    const lackingBytes = await this.remainingBytes(copying, survey);
     return { up: new Set(up), partitions: survey.partitions, moving, lackingBytes, slowest };
   }
 
@@ -147,7 +147,7 @@ export class LiveCluster implements ReassignableCluster {
     }
   }
 
-  private async lackingBytes(
+  private async remainingBytes(
     moves: readonly PlannedReassignment[],
     survey: ClusterSurvey,
   ): Promise<Map<string, number>> {
@@ -164,7 +164,7 @@ export class LiveCluster implements ReassignableCluster {
         if (!isError(error)) throw error;
       }
     };
-    await Promise.all(upIn(survey).map(read));
+    await Promise.all(liveBrokerIds(survey).map(read));
     return new Map(
       moves.map((move) => {
         const name = partitionName(move.of);
@@ -174,7 +174,7 @@ export class LiveCluster implements ReassignableCluster {
     );
   }
 
-  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
+  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RejectedReassignment[]> {
     if (partitions.length === 0) return [];
     await this.confirmLease();
     return alterReassignments(this.client, partitions, true);
@@ -211,7 +211,7 @@ export class LiveCluster implements ReassignableCluster {
   }
 }
 
-function upIn({ brokers }: ClusterSurvey): number[] {
+function liveBrokerIds({ brokers }: ClusterSurvey): number[] {
   return brokers.filter(({ isUp }) => isUp).map(({ id }) => id);
 }
 

@@ -5,7 +5,7 @@
  */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { throwIfError } from '../../client/errors.ts';

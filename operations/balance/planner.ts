@@ -22,7 +22,7 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
   const down = brokerLoads.filter((each) => !each.broker.isUp && each.partitionLoads.size > 0 && !isLeaving(each));
   const dealt = new Set([...members, ...brokerLoads.filter(isLeaving)]);
   setShares(members, partitionLoads, (brokerLoad) => dealt.has(brokerLoad), goals.tolerance);
-  const stuck = brokerLoads.filter(isLeaving).flatMap((brokerLoad) => empty(brokerLoad, members));
+  const stuck = brokerLoads.filter(isLeaving).flatMap((brokerLoad) => drainBroker(brokerLoad, members));
   // Do not balance while a broker is down, or its share would move back minutes later when it restarts.
   const evensOut = goals.evensOut && down.length === 0;
   if (evensOut) {
@@ -36,8 +36,8 @@ export function planBalance(cluster: WeighedCluster, goals: BalanceGoals): Balan
     brokers: brokerLoads.map((each) => ({
       id: each.broker.id,
       takesPart: each.takesPart,
-      before: named(each.startLoad),
-      after: named(each.load),
+      before: byMeasure(each.startLoad),
+      after: byMeasure(each.load),
     })),
     stuck,
     left: (evensOut ? members : []).flatMap((brokerLoad) =>
@@ -73,13 +73,13 @@ function byName(a: WeighedPartition, b: WeighedPartition): number {
 }
 
 /** Floating-point error can leave a sum slightly below 0. */
-function named(load: ArrayLike<number>): Record<LoadMeasure, number> {
+function byMeasure(load: ArrayLike<number>): Record<LoadMeasure, number> {
   const entries = measures.map((name, at) => [name, Math.max(0, Math.round(load[at]))]);
   return Object.fromEntries(entries) as Record<LoadMeasure, number>;
 }
 
 /** The largest are placed first, because the small ones fill the gaps. Returns the replicas that must stay. */
-function empty(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): StuckReplica[] {
+function drainBroker(leaving: BrokerLoadModel, members: readonly BrokerLoadModel[]): StuckReplica[] {
   const { id: broker } = leaving.broker;
   const stuck: StuckReplica[] = [];
   for (const partitionLoad of [...leaving.partitionLoads].sort((a, b) => b.of.sizeBytes - a.of.sizeBytes)) {

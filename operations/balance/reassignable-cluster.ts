@@ -1,6 +1,6 @@
 /** The cluster and clock that a run uses, implemented over the Kafka protocol or by a simulation. */
 import type { TopicPartition } from '../../client/cluster.ts';
-import type { OngoingReassignment, RefusedReassignment } from '../../client/reassignments.ts';
+import type { OngoingReassignment, RejectedReassignment } from '../../client/reassignments.ts';
 import type { PlannedReassignment, ReplicaPlacement, WeighedCluster } from './model.ts';
 
 /** A snapshot of a cluster during reassignments. Maps and sets are keyed by `topic-partition`. */
@@ -27,7 +27,7 @@ export interface ReassignableCluster {
   /** Null cancels a move. */
   reassign(
     partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
-  ): Promise<RefusedReassignment[]>;
+  ): Promise<RejectedReassignment[]>;
   /** Elects the preferred leaders that are in sync. */
   elect(partitions: readonly TopicPartition[]): Promise<void>;
   /** The partitions throttled by this run or a killed one. */

@@ -1,5 +1,5 @@
 /** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
 import { LeaseLost } from '../lease/lease.ts';
@@ -40,9 +40,9 @@ export class ReassignmentExecutor {
   private readonly cluster: ReassignableCluster;
   private readonly settings: ReassignmentSettings;
   private halvings = 0;
-  private troubleSinceMs: number | null = null;
+  private unhealthySinceMs: number | null = null;
   private rateSinceMs = 0;
-  private saidMs = 0;
+  private reportedAtMs = 0;
 
   constructor(cluster: ReassignableCluster, settings: ReassignmentSettings) {
     this.cluster = cluster;
@@ -111,15 +111,15 @@ export class ReassignmentExecutor {
     const start = await cluster.readProgress([]);
     const estimate = new RunEstimate(batches);
     let begun: readonly PlannedReassignment[] = [];
-    this.troubleSinceMs = null;
-    this.saidMs = cluster.nowMs();
+    this.unhealthySinceMs = null;
+    this.reportedAtMs = cluster.nowMs();
     try {
       for (const batch of batches) {
         const now = await this.waitUntilHealthy(start);
         const startMs = cluster.nowMs();
         begun = batch.moves.filter((move) => this.isStillPossible(move, now));
         await this.begin(begun, now);
-        await this.follow(begun, start, estimate);
+        await this.monitorMoves(begun, start, estimate);
         estimate.finishedBatch(cluster.nowMs() - startMs, this.bytesPerSecond);
         this.reportProgress(estimate);
       }
@@ -134,7 +134,7 @@ export class ReassignmentExecutor {
     for (; ; await this.cluster.sleep(longestPauseMs)) {
       const now = await this.cluster.readProgress([]);
       const trouble = healthProblemIn(now, start, this.settings.slowestResponseMs);
-      await this.react(trouble, []);
+      await this.adjustThrottleOrStop(trouble, []);
       if (trouble === null) return now;
     }
   }
@@ -154,7 +154,7 @@ export class ReassignmentExecutor {
     const changed = moves.filter(({ of, to }) => !isSameOrder(of.replicas, to) && !moving.has(partitionName(of)));
     const [refused] = await this.cluster.reassign(changed.map(({ of, to }) => ({ ...of, replicas: to })));
     if (refused !== undefined)
-      throw stopped(`the controller refuses to move ${partitionName(refused)}: ${refused.text}`);
+      throw stoppedError(`the controller refuses to move ${partitionName(refused)}: ${refused.text}`);
   }
 
   private throttle(moves: readonly PlannedReassignment[]): Promise<void> {
@@ -163,7 +163,7 @@ export class ReassignmentExecutor {
   }
 
   /** Waits until the partitions have their new replicas and leaders. */
-  private async follow(
+  private async monitorMoves(
     moves: readonly PlannedReassignment[],
     start: ClusterProgress,
     estimate: RunEstimate,
@@ -183,27 +183,29 @@ export class ReassignmentExecutor {
       const work = lacking + copying.length;
       if (work < best.work) best = { work, atMs: nowMs };
       if (nowMs - best.atMs > stallMs) {
-        throw stopped(`the reassignments have made no progress for ${timeText(stallMs)}. Is the throttle too low?`);
+        throw stoppedError(
+          `the reassignments have made no progress for ${timeText(stallMs)}. Is the throttle too low?`,
+        );
       }
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
-      await this.react(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
-      if (nowMs - this.saidMs >= progressEveryMs) this.reportProgress(estimate);
+      await this.adjustThrottleOrStop(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
+      if (nowMs - this.reportedAtMs >= progressEveryMs) this.reportProgress(estimate);
       await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pausePerLook * (nowMs - askedMs))));
     }
   }
 
   private reportProgress(estimate: RunEstimate): void {
     this.settings.say(estimate.text(this.bytesPerSecond));
-    this.saidMs = this.cluster.nowMs();
+    this.reportedAtMs = this.cluster.nowMs();
   }
 
   /** Changes the throttle, or throws RunStopped. */
-  private async react(trouble: string | null, moves: readonly PlannedReassignment[]): Promise<void> {
-    if (this.settings.signal.aborted) throw stopped('the run was interrupted');
+  private async adjustThrottleOrStop(trouble: string | null, moves: readonly PlannedReassignment[]): Promise<void> {
+    if (this.settings.signal.aborted) throw stoppedError('the run was interrupted');
     const nowMs = this.cluster.nowMs();
-    this.troubleSinceMs = trouble === null ? null : (this.troubleSinceMs ?? nowMs);
-    const troubleMs = nowMs - (this.troubleSinceMs ?? nowMs);
-    if (troubleMs >= stopAfterMs) throw stopped(trouble!);
+    this.unhealthySinceMs = trouble === null ? null : (this.unhealthySinceMs ?? nowMs);
+    const troubleMs = nowMs - (this.unhealthySinceMs ?? nowMs);
+    if (troubleMs >= stopAfterMs) throw stoppedError(trouble!);
     const sameRateMs = nowMs - this.rateSinceMs;
     if (Math.min(troubleMs, sameRateMs) >= slowDownAfterMs && this.halvings < maxHalvings) this.halvings++;
     else if (trouble === null && sameRateMs >= speedUpAfterMs && this.halvings > 0) this.halvings--;
@@ -236,7 +238,7 @@ export class ReassignmentExecutor {
   }
 }
 
-function stopped(reason: string): RunStopped {
+function stoppedError(reason: string): RunStopped {
   return new RunStopped(`Stopped: ${reason}\nFinished moves stay, and the same command continues from there.`);
 }
 

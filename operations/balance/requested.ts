@@ -1,5 +1,5 @@
 /** Reassignments that an operator has chosen, with the throttle and the health checks of a planned run. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { CommandError } from '../command-error.ts';
 import { sizeText } from '../size-text.ts';

@@ -1,7 +1,7 @@
 /** Reads the cluster's state over the Kafka protocol. All calls throw KafkaError or NoResponse. */
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { byTopic, isError, partitionName } from '../../client/ask-leaders.ts';
+import { byTopic, isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { resourceType } from '../../client/describe-configs.ts';
@@ -44,16 +44,16 @@ export class Surveyor {
     const candidates = others.length < known.length ? [this.node!, ...others] : others;
     for (const node of candidates.slice(0, -1)) {
       try {
-        return await this.ask(node);
+        return await this.fetchSurvey(node);
       } catch (error) {
         // The next broker is asked instead.
         if (!isError(error)) throw error;
       }
     }
-    return this.ask(candidates.at(-1));
+    return this.fetchSurvey(candidates.at(-1));
   }
 
-  private async ask(node: number | undefined): Promise<ClusterSurvey> {
+  private async fetchSurvey(node: number | undefined): Promise<ClusterSurvey> {
     const options = { ...(node !== undefined && { node }), timeoutMs: askTimeoutMs };
     const cluster = await this.client.call(apiKey.DescribeCluster, { includeFencedBrokers: true }, options);
     throwIfError(cluster.errorCode, 'DescribeCluster', cluster.errorMessage);
@@ -102,7 +102,7 @@ export async function readTopicSettings(
 }
 
 /** `min.insync.replicas` of a topic. */
-export async function readMinimums(client: Client, survey: ClusterSurvey): Promise<(topic: string) => number> {
+export async function readMinIsr(client: Client, survey: ClusterSurvey): Promise<(topic: string) => number> {
   const key = 'min.insync.replicas';
   const settings = await readTopicSettings(client, topicsOf(survey), [key]);
   return (topic) => Number(settings.get(topic)?.get(key) ?? 1);

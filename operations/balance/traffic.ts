@@ -1,5 +1,5 @@
 /** Measures partitions' bytes in and out. */
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { groupOffsets } from '../../client/groups.ts';
 import { loadRates, readLoad } from '../../client/load.ts';

@@ -84,7 +84,7 @@ export class Lease {
    * LeaseLost, KafkaError and NoResponse.
    */
   confirm(): Promise<void> {
-    return this.retried(retryTimeoutMs, () => this.renew());
+    return this.retry(retryTimeoutMs, () => this.renew());
   }
 
   private async acquire(): Promise<void> {
@@ -216,14 +216,14 @@ export class Lease {
 
   private async release(): Promise<void> {
     try {
-      await this.retried(releaseTimeoutMs, () => this.withdraw());
+      await this.retry(releaseTimeoutMs, () => this.withdraw());
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
       this.request.say(`The lease could not be released, and will expire automatically: ${error.message}`);
     }
   }
 
-  private async retried(timeoutMs: number, action: () => Promise<void>): Promise<void> {
+  private async retry(timeoutMs: number, action: () => Promise<void>): Promise<void> {
     const { nowMs, sleep } = this.environment;
     for (const endMs = nowMs() + timeoutMs; ; await sleep(pollMs)) {
       try {

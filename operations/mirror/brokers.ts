@@ -1,5 +1,5 @@
 /** What the live brokers report about mirrors. */
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { describeMirrors } from '../../client/mirrors.ts';

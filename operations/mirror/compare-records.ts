@@ -1,6 +1,6 @@
 /** Finds the first difference between two logs. It does no I/O of its own. */
 import { hash } from 'node:crypto';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import { CommandError } from '../command-error.ts';
 
 export interface RecordDifference {
@@ -20,7 +20,7 @@ const maxPendingKeys = 5_000_000;
 const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
 
-function differingField(a: ReadRecord, b: ReadRecord): string | null {
+function differingField(a: ConsumerRecord, b: ConsumerRecord): string | null {
   if (!isSame(a.key, b.key)) return 'keys';
   if (!isSame(a.value, b.value)) return 'values';
   if (a.timestampMs !== b.timestampMs) return 'timestamps';
@@ -35,8 +35,8 @@ function differingField(a: ReadRecord, b: ReadRecord): string | null {
  * tombstone or was superseded. Records from `endOffset` on count only as superseding records. Throws CommandError.
  */
 export async function compareRecords(
-  source: AsyncIterator<ReadRecord, void>,
-  local: AsyncIterator<ReadRecord, void>,
+  source: AsyncIterator<ConsumerRecord, void>,
+  local: AsyncIterator<ConsumerRecord, void>,
   isCompacted: boolean,
   endOffset = Number.POSITIVE_INFINITY,
 ): Promise<RecordComparison> {

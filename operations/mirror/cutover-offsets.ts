@@ -1,4 +1,4 @@
-import { byTopic, isError, type Outcome, partitionName } from '../../client/ask-leaders.ts';
+import { byTopic, isError, type Outcome, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { readerId } from '../../engine/base/fetch-reader.ts';

@@ -60,7 +60,7 @@ async function store(
   }
 }
 
-export function firstDefinition(options: MirrorOptions, sourceClusterId: string): MirrorDefinition {
+export function initialDefinition(options: MirrorOptions, sourceClusterId: string): MirrorDefinition {
   return { ...options, version: 1, state: 'MIRRORING', sourceClusterId };
 }
 
@@ -132,7 +132,7 @@ export async function changeMirror(
   let current = definitionIn(await surveyBrokers(client), name);
   for (;;) {
     const changes = await change(current);
-    if (changes !== null) refuseStopped(name, current);
+    if (changes !== null) requireNotStopped(name, current);
     await checkOptions(client, current, changes ?? {});
     const definition = changes === null ? current : { ...current, ...changes, version: current.version + 1 };
     const reason = changes === null ? null : await store(client, name, definition, properties);
@@ -162,17 +162,17 @@ export async function needsProperties(
   changes: Partial<MirrorOptions>,
 ): Promise<boolean> {
   const next = { ...current, ...changes, version: current.version + 1 };
-  if (!isMoved(current, next)) return false;
+  if (!hasNewAddress(current, next)) return false;
   return (
     (await store(client, name, next, undefined, true)) !== null && (await store(client, name, next, {}, true)) === null
   );
 }
 
-export function isMoved(before: MirrorOptions, after: MirrorOptions): boolean {
+export function hasNewAddress(before: MirrorOptions, after: MirrorOptions): boolean {
   return before.bootstrapServers !== after.bootstrapServers || before.schemaRegistryUrl !== after.schemaRegistryUrl;
 }
 
-export function refuseStopped(name: string, { state }: MirrorDefinition): void {
+export function requireNotStopped(name: string, { state }: MirrorDefinition): void {
   if (state === 'STOPPED') throw new CommandError(`Mirror ${name} has stopped permanently`);
 }
 

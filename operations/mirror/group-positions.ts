@@ -1,5 +1,5 @@
 /** Reads and writes the offsets of groups of any type, in either cluster. Each function throws KafkaError. */
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { throwIfError } from '../../client/errors.ts';

@@ -1,4 +1,4 @@
-import { isError, type Outcome } from '../../client/ask-leaders.ts';
+import { isError, type Outcome } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import type { FoundOffset } from '../../client/list-offsets.ts';

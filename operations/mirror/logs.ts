@@ -1,5 +1,5 @@
 /** Sends an action on mirrored logs to their leaders. */
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { KafkaError } from '../../client/errors.ts';
@@ -7,7 +7,7 @@ import { alterMirroredLogs } from '../../client/mirrors.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
 import { emptyBytes } from '../../engine/protocol/types.ts';
-import { inPieces } from '../in-pieces.ts';
+import { inChunks } from '../in-chunks.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 
 const maxPartitionsPerRequest = 2000;
@@ -53,7 +53,7 @@ export async function alterLogs<Change extends LogAlteration>(
   };
   const sendAll = async ([leader, own]: readonly [number, readonly Change[]]): Promise<void> => {
     let failure: Error | null = leader < 0 ? new KafkaError(errorCode.LEADER_NOT_AVAILABLE, 'no leader') : null;
-    for (const piece of inPieces(own, maxPartitionsPerRequest)) {
+    for (const piece of inChunks(own, maxPartitionsPerRequest)) {
       let results: LogResult<Change>[] | undefined;
       try {
         if (failure === null) results = await send(leader, piece);

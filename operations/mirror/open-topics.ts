@@ -1,5 +1,5 @@
 /** The last step of a promotion or a failover: stopped topics become writable. It can be repeated. */
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { KnownTopic } from '../../client/cluster.ts';
 import { resourceType } from '../../client/describe-configs.ts';
@@ -10,7 +10,7 @@ import type { Selection } from '../../engine/base/mirror-selection.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';
 import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
-import { inPieces } from '../in-pieces.ts';
+import { inChunks } from '../in-chunks.ts';
 import { alterLogs, type LogAlteration, type LogResult } from './logs.ts';
 import { mirrorsOfTopics, readOnlyTopics } from './topics.ts';
 
@@ -31,7 +31,7 @@ export interface OpenedTopics {
   readonly unconfirmed: readonly number[];
 }
 
-export interface Waiting {
+export interface CutoverWaitOptions {
   readonly timeoutMs: number;
   /** Ends the attempts early. */
   readonly signal?: AbortSignal;
@@ -45,7 +45,7 @@ const confirmTimeoutMs = 30_000;
 export async function openTopics(
   client: Client,
   mirror: string,
-  waiting: Waiting,
+  waiting: CutoverWaitOptions,
   isWanted: Selection,
 ): Promise<OpenedTopics> {
   const opener = new TopicOpener(client, mirror, isWanted);
@@ -58,7 +58,7 @@ export async function openTopics(
   }
   const opened = [...opener.opened].sort();
   const nodes = await client.admin.nodes();
-  const confirmed = await Promise.all(nodes.map((node) => confirms(client, node, opened)));
+  const confirmed = await Promise.all(nodes.map((node) => waitUntilWritable(client, node, opened)));
   return {
     opened,
     readOnly: Array.from(opener.obstacles, ([topic, reason]) => ({ topic, reason })),
@@ -97,10 +97,10 @@ class TopicOpener {
         this.stopped.get(topic.id)?.has(partition) ? [] : { topic, partition },
       ),
     );
-    await alterLogs(client, { mirror, action: mirrorAction.stop }, changes, (results) => this.take(results));
+    await alterLogs(client, { mirror, action: mirrorAction.stop }, changes, (results) => this.handleResults(results));
   }
 
-  private take(results: readonly LogResult<LogAlteration>[]): Promise<void> {
+  private handleResults(results: readonly LogResult<LogAlteration>[]): Promise<void> {
     for (const { change, log, error } of results) {
       const { topic, partition } = change;
       for (const { producerId, firstOffset } of log?.aborted ?? []) {
@@ -117,7 +117,7 @@ class TopicOpener {
   }
 
   private async open(topics: readonly KnownTopic[]): Promise<void> {
-    for (const piece of inPieces(topics.map(({ name }) => name))) {
+    for (const piece of inChunks(topics.map(({ name }) => name))) {
       try {
         for (const [topic, error] of await removeMirrorConfig(this.client, piece, false)) {
           if (error === null) this.opened.add(topic);
@@ -149,7 +149,7 @@ export async function removeMirrorConfig(
 }
 
 /** A producer that reached a broker before the change would get an error that is not retriable. */
-async function confirms(client: Client, node: number, topics: readonly string[]): Promise<boolean> {
+async function waitUntilWritable(client: Client, node: number, topics: readonly string[]): Promise<boolean> {
   const deadlineMs = performance.now() + confirmTimeoutMs;
   let left = topics;
   try {

@@ -28,7 +28,13 @@ export function mirrorProblems(status: MirrorStatus): MirrorProblem[] {
   }));
   const lasting = [...failedPartitions(status), ...unfinishedCutovers(status)];
   if (definition.state === 'PAUSED') return [...lasting, ...unresponsive];
-  return [...lasting, ...retriedErrors(status), ...incomplete(status), ...offlinePartitions(status), ...unresponsive];
+  return [
+    ...lasting,
+    ...retriedErrors(status),
+    ...incompleteSyncProblems(status),
+    ...offlinePartitions(status),
+    ...unresponsive,
+  ];
 }
 
 function unfinishedCutovers({ name, definition, topics }: MirrorStatus): MirrorProblem[] {
@@ -44,7 +50,7 @@ function unfinishedCutovers({ name, definition, topics }: MirrorStatus): MirrorP
 }
 
 /** Whatever would block a promotion even after all applications have left the source. */
-function incomplete({ name, topics, sync }: MirrorStatus): MirrorProblem[] {
+function incompleteSyncProblems({ name, topics, sync }: MirrorStatus): MirrorProblem[] {
   const problems = (sync ?? [])
     .flatMap(({ blockers = [] }) => blockers)
     .map((blocker) => ({

@@ -1,7 +1,7 @@
 /**
  * The checks before a mirror is stopped: the user's permissions and, for a promotion, verification against the source.
  */
-import { isError } from '../../client/ask-leaders.ts';
+import { isError } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { alterMirroredLogs, preparePromotion } from '../../client/mirrors.ts';
@@ -13,10 +13,10 @@ import type { PromotionCheck, PromotionRequest } from '../../engine/protocol/mir
 import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
-import { inPieces } from '../in-pieces.ts';
+import { inChunks } from '../in-chunks.ts';
 import { pause } from '../pause.ts';
 import { brokerTimeoutMs } from './brokers.ts';
-import { removeMirrorConfig, type Waiting } from './open-topics.ts';
+import { type CutoverWaitOptions, removeMirrorConfig } from './open-topics.ts';
 import { recoveryAdvice } from './problems.ts';
 import { gapsIn, type MirrorStatus, readMirrorStatus, skippedIn, sum } from './status.ts';
 import { mirrorsOfTopics } from './topics.ts';
@@ -35,7 +35,7 @@ export async function checkCutoverAccess(client: Client, status: MirrorStatus): 
     throw new CommandError('Nothing was changed: a cutover needs Alter on the cluster');
   }
   const denied: string[] = [];
-  for (const piece of inPieces(status.topics.map(({ topic }) => topic))) {
+  for (const piece of inChunks(status.topics.map(({ topic }) => topic))) {
     const described = await mirrorsOfTopics(client, piece);
     for (const [topic, error] of await removeMirrorConfig(client, piece, true)) {
       const isHidden = error?.code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION && error !== null && !described.has(topic);
@@ -104,7 +104,7 @@ export interface VerifiedPromotion extends PromotionCheck {
 export async function verifyPromotion(
   client: Client,
   request: PromotionRequest,
-  { timeoutMs, signal, onWait }: Waiting,
+  { timeoutMs, signal, onWait }: CutoverWaitOptions,
 ): Promise<VerifiedPromotion | null> {
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {

@@ -6,7 +6,7 @@ import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
 import { failureRecoveries, type PartitionFailure } from '../../engine/protocol/mirror-report.ts';
 import { CommandError } from '../command-error.ts';
 import { surveyBrokers } from './brokers.ts';
-import { changeMirror, refuseStopped } from './definitions.ts';
+import { changeMirror, requireNotStopped } from './definitions.ts';
 import { alterLogs } from './logs.ts';
 import { recoveryAdvice } from './problems.ts';
 import { mirrorStatus, sum } from './status.ts';
@@ -46,7 +46,7 @@ async function readPlan(client: Client, mirror: string, isSelected: (topic: stri
   // The IDs are read first, so that a failure is never applied to a later topic of the same name.
   const known = await readOnlyTopics(client, mirror);
   const status = mirrorStatus(mirror, await surveyBrokers(client), known);
-  refuseStopped(mirror, status.definition);
+  requireNotStopped(mirror, status.definition);
   if (status.definition.state === 'PAUSED') {
     throw new CommandError(`A paused mirror cannot be recovered; \`millrace mirror resume ${mirror}\` resumes it`);
   }
@@ -90,7 +90,7 @@ export async function executeRecovery(
   const errors = new Map<Recovery, string>();
   // The mirror may have been promoted while the user read the plan, and its topics then have new records.
   const readOnly = new Set((await readOnlyTopics(client, mirror)).map(({ id }) => id));
-  refuseStopped(mirror, mirrorStatus(mirror, await surveyBrokers(client), []).definition);
+  requireNotStopped(mirror, mirrorStatus(mirror, await surveyBrokers(client), []).definition);
   const recopied = new Set(byAction.get('recopy')?.map(({ topic }) => topic));
   await deleteTopics(
     client,

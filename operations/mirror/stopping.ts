@@ -26,7 +26,7 @@ export function stoppingTopics(
   if (added.isSubsetOf(new Set(current.stoppedTopics))) return null;
   const kept = current.stoppedTopics?.filter((topic) => isSelected(topic) || readOnly.includes(topic));
   const stoppedTopics = [...added.union(new Set(kept))].sort();
-  return checked(current, {
+  return validateChanges(current, {
     stoppedTopics,
     resumedTopics: current.resumedTopics?.filter((topic) => !added.has(topic)),
   });
@@ -36,10 +36,13 @@ export function stoppingTopics(
 export function resumingTopics(current: MirrorDefinition, names: readonly string[]): Partial<MirrorDefinition> {
   const resumed = new Set(names);
   const stoppedTopics = current.stoppedTopics?.filter((topic) => !resumed.has(topic));
-  return checked(current, { stoppedTopics, resumedTopics: [...resumed.union(new Set(current.resumedTopics))].sort() });
+  return validateChanges(current, {
+    stoppedTopics,
+    resumedTopics: [...resumed.union(new Set(current.resumedTopics))].sort(),
+  });
 }
 
-function checked(current: MirrorDefinition, changes: Partial<MirrorDefinition>): Partial<MirrorDefinition> {
+function validateChanges(current: MirrorDefinition, changes: Partial<MirrorDefinition>): Partial<MirrorDefinition> {
   if (JSON.stringify({ ...current, ...changes }).length <= maxDefinitionLength) return changes;
   throw new CommandError(
     `Nothing was changed: with these topic names, the mirror's definition would exceed ${maxDefinitionLength} characters. ` +

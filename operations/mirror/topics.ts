@@ -9,7 +9,7 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { aclOperation } from '../../engine/security/acl-codes.ts';
 import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../command-error.ts';
-import { inPieces } from '../in-pieces.ts';
+import { inChunks } from '../in-chunks.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 
 export interface ReadOnlyTopic extends KnownTopic {
@@ -37,7 +37,7 @@ export async function mirrorsOfTopics(
 ): Promise<Map<string, string>> {
   const mirrors = new Map<string, string>();
   const options = node === undefined ? {} : { node, timeoutMs: brokerTimeoutMs };
-  for (const piece of inPieces(names)) {
+  for (const piece of inChunks(names)) {
     const common = { resourceType: resourceType.topic, configurationKeys: [mirrorNameKey] };
     const resources = piece.map((resourceName) => ({ ...common, resourceName }));
     const { results } = await client.call(apiKey.DescribeConfigs, { resources }, options);
@@ -54,7 +54,7 @@ export async function mirrorsOfTopics(
 export async function checkDeleteAccess(client: Client, names: readonly string[]): Promise<void> {
   const needed = (1 << aclOperation.Delete) | (1 << aclOperation.DescribeConfigs);
   const denied: string[] = [];
-  for (const piece of inPieces(names)) {
+  for (const piece of inChunks(names)) {
     const request = {
       topics: piece.map((name) => ({ name })),
       allowAutoTopicCreation: false,
@@ -74,7 +74,7 @@ export async function checkDeleteAccess(client: Client, names: readonly string[]
 
 /** Deletes by ID, in case a topic has been recreated. Throws KafkaError. */
 export async function deleteTopics(client: Client, topics: readonly KnownTopic[]): Promise<void> {
-  for (const piece of inPieces(topics)) {
+  for (const piece of inChunks(topics)) {
     const request = { topics: piece.map(({ id }) => ({ name: null, topicId: id })), timeoutMs: 30_000 };
     const { responses } = await client.call(apiKey.DeleteTopics, request, { controller: true });
     for (const { errorCode: code, errorMessage, topicId } of responses) {

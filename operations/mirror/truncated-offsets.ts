@@ -1,6 +1,6 @@
 /** Lowers committed offsets before a truncation. Their groups would otherwise skip the records that follow it. */
 
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';

@@ -1,10 +1,10 @@
 /** Reads a partition in both clusters, without the help of the mirror. */
-import { isError, partitionName } from '../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../client/call-leaders.ts';
 import type { Client } from '../../client/client.ts';
 import type { TopicPartition } from '../../client/cluster.ts';
 import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { IsolationLevel } from '../../client/list-offsets.ts';
-import { type ReadRecord, readRecords } from '../../client/read-records.ts';
+import { type ConsumerRecord, readRecords } from '../../client/read-records.ts';
 import { backOff, withRetries } from '../../client/with-retries.ts';
 import { readerId } from '../../engine/base/fetch-reader.ts';
 import type { MirrorDefinition } from '../../engine/base/mirror.ts';
@@ -121,7 +121,7 @@ async function* committedRecords(
   place: VerifiedPartition,
   from: number,
   to: number,
-): AsyncGenerator<ReadRecord, void> {
+): AsyncGenerator<ConsumerRecord, void> {
   const { topic, partition, hasSourceId } = place;
   const common = {
     replicaId: hasSourceId ? readerId.mirror : readerId.consumer,

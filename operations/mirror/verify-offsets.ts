@@ -1,5 +1,5 @@
 /** Compares a group's offsets in both clusters, without the help of the mirror. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import { KafkaError } from '../../client/errors.ts';
 import { backOff } from '../../client/with-retries.ts';
 import { errorCode } from '../../engine/protocol/errors.ts';

@@ -8,15 +8,15 @@ import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
 import { ReassignmentExecutor } from '../balance/reassignment-executor.ts';
 import { CommandError } from '../command-error.ts';
 import { hiddenReplicas } from './hidden-topics.ts';
-import type { NodeWork } from './node-work.ts';
+import type { NodeOperation } from './node-operation.ts';
 import { brokerResource, cordonKey, uncordon, untilBrokerIs } from './steps.ts';
 
 /** Cordons the broker, and reassigns its replicas. Throws CommandError. */
-export async function emptyBroker(work: NodeWork, id: number, moving: RunSettings, isUp: boolean): Promise<void> {
+export async function drainBroker(work: NodeOperation, id: number, moving: RunSettings, isUp: boolean): Promise<void> {
   const settings = { ...moving, leaving: [id], evensOut: false };
   await new ReassignmentExecutor(work.cluster, settings).finishEarlierRun(settings.sampleMs);
   // Check that the drain can complete before changing anything.
-  await refuseHiddenTopics(work, id);
+  await requireNoHiddenTopics(work, id);
   const { stuck } = planFor(await work.cluster.weigh(0), settings);
   if (stuck.length > 0) throw new CommandError(stuckSentences(stuck).join('\n'));
   if (isUp) await cordon(work, id);
@@ -24,15 +24,15 @@ export async function emptyBroker(work: NodeWork, id: number, moving: RunSetting
 }
 
 /** Throws CommandError if a drain would leave replicas behind. */
-export async function refuseHiddenTopics(
-  { client, cluster }: Pick<NodeWork, 'client' | 'cluster'>,
+export async function requireNoHiddenTopics(
+  { client, cluster }: Pick<NodeOperation, 'client' | 'cluster'>,
   id: number,
 ): Promise<void> {
   const hidden = await hiddenReplicas(client, await cluster.survey(), id);
   if (hidden !== null) throw new CommandError(`Broker ${id} ${hidden}, so you cannot drain it.`);
 }
 
-async function cordon(work: NodeWork, id: number): Promise<void> {
+async function cordon(work: NodeOperation, id: number): Promise<void> {
   work.say(`Cordoning broker ${id}, so that it gets no new replicas.`);
   await work.cluster.confirmLease();
   try {
@@ -45,7 +45,7 @@ async function cordon(work: NodeWork, id: number): Promise<void> {
 }
 
 /** Removes the cordon of a drain. With `fill`, it then balances the cluster. */
-export async function fillBroker(work: NodeWork, id: number, fill: RunSettings | null): Promise<void> {
+export async function fillBroker(work: NodeOperation, id: number, fill: RunSettings | null): Promise<void> {
   await untilBrokerIs(work, id, 'up');
   work.say(`Broker ${id} is online.`);
   await uncordon(work, id, `Uncordoning broker ${id}.`);

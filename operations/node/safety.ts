@@ -1,5 +1,5 @@
 /** Checks whether a node can stop safely, and whether it has caught up again. */
-import { partitionName } from '../../client/ask-leaders.ts';
+import { partitionName } from '../../client/call-leaders.ts';
 import { lostVoters, type QuorumMember } from '../../client/quorum.ts';
 import { namesText } from '../balance/explain.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
@@ -64,7 +64,7 @@ export function isCaughtUp({ lag, role }: QuorumMember): boolean {
 }
 
 /** The broker's out-of-sync replicas that have a leader to fetch from. */
-export function lagOn(id: number, partitions: Iterable<ReplicaPlacement>): ReplicaPlacement[] {
+export function laggingPartitions(id: number, partitions: Iterable<ReplicaPlacement>): ReplicaPlacement[] {
   return [...partitions].filter(
     ({ replicas, inSync, leader }) => leader >= 0 && replicas.includes(id) && !inSync.includes(id),
   );

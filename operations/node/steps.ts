@@ -4,12 +4,12 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { alterConfigs } from '../../client/alter-configs.ts';
 import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
 import { type QuorumMember, quorumRequest } from '../../client/quorum.ts';
-import { type ClusterSurvey, readMinimums } from '../balance/survey.ts';
+import { type ClusterSurvey, readMinIsr } from '../balance/survey.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
 import { hiddenLastReplicas } from './hidden-topics.ts';
-import type { NodeWork } from './node-work.ts';
-import { lagOn, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
+import type { NodeOperation } from './node-operation.ts';
+import { laggingPartitions, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
 
 export const cordonKey = 'cordoned.log.dirs';
 
@@ -17,13 +17,13 @@ export function brokerResource(id: number) {
   return { type: resourceType.broker, name: String(id) };
 }
 
-export async function readSetting(work: NodeWork, id: number, key: string): Promise<string> {
+export async function readSetting(work: NodeOperation, id: number, key: string): Promise<string> {
   const [configs] = await describeConfigs(work.client, [brokerResource(id)]);
   return configs.find(({ name }) => name === key)?.value ?? '';
 }
 
 /** Removes a drain's cordon. Cordons on individual directories belong to the operator and are kept. */
-export async function uncordon(work: NodeWork, id: number, message: string): Promise<void> {
+export async function uncordon(work: NodeOperation, id: number, message: string): Promise<void> {
   if ((await readSetting(work, id, cordonKey)) !== '*') return;
   work.say(message);
   await work.cluster.confirmLease();
@@ -45,20 +45,20 @@ export function isKnown(id: number, { brokers, partitions }: ClusterSurvey, memb
   );
 }
 
-export async function readRisks(work: NodeWork, id: number): Promise<StopRisk[]> {
+export async function readRisks(work: NodeOperation, id: number): Promise<StopRisk[]> {
   const survey = await work.survey();
   const hidden = isUpIn(survey, id) ? await hiddenLastReplicas(work.client, survey, id) : null;
   const risks = risksOfStop(
     id,
     survey.partitions.values(),
-    await readMinimums(work.client, survey),
+    await readMinIsr(work.client, survey),
     await work.members(),
   );
   return hidden === null ? risks : [...risks, { text: `it ${hidden}`, isLasting: true }];
 }
 
 /** Throws CommandError for permanent risks, unless `--force` accepts them. */
-export function rejectPermanentRisks(work: NodeWork, id: number, risks: readonly StopRisk[]): void {
+export function rejectPermanentRisks(work: NodeOperation, id: number, risks: readonly StopRisk[]): void {
   const lasting = risks.filter(({ isLasting }) => isLasting).map(({ text }) => text);
   if (lasting.length === 0 || work.flags.force === true) return;
   throw new CommandError(
@@ -66,7 +66,7 @@ export function rejectPermanentRisks(work: NodeWork, id: number, risks: readonly
   );
 }
 
-export async function untilSafeToStop(work: NodeWork, id: number): Promise<void> {
+export async function untilSafeToStop(work: NodeOperation, id: number): Promise<void> {
   work.say(`Checking that node ${id} can be stopped safely.`);
   await work.waitFor(`node ${id} can stop`, async () => {
     const risks = await readRisks(work, id);
@@ -76,7 +76,7 @@ export async function untilSafeToStop(work: NodeWork, id: number): Promise<void>
   await work.cluster.confirmLease();
 }
 
-export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'): Promise<void> {
+export function untilBrokerIs(work: NodeOperation, id: number, state: 'up' | 'down'): Promise<void> {
   return work.waitFor(`broker ${id} is ${state}`, async () => {
     const isUp = isUpIn(await work.survey(), id);
     if (isUp === (state === 'up')) return null;
@@ -85,12 +85,12 @@ export function untilBrokerIs(work: NodeWork, id: number, state: 'up' | 'down'):
 }
 
 /** Waits until the broker is up, has all replicas in sync, and has regained its preferred leaderships. */
-export async function waitUntilRecovered(work: NodeWork, id: number): Promise<void> {
+export async function waitUntilRecovered(work: NodeOperation, id: number): Promise<void> {
   await untilBrokerIs(work, id, 'up');
   work.say(`Broker ${id} is online. Its replicas are catching up.`);
   await work.waitFor(`broker ${id} is in sync`, async () => {
     const survey = await work.survey();
-    const behind = lagOn(id, survey.partitions.values());
+    const behind = laggingPartitions(id, survey.partitions.values());
     if (!isUpIn(survey, id)) return 'it is down again';
     return behind.length === 0 ? null : `it lags in ${partitionsText(behind)}`;
   });
@@ -108,7 +108,7 @@ export async function waitUntilRecovered(work: NodeWork, id: number): Promise<vo
 }
 
 /** The node's advertised broker host, or else its controller host. */
-export async function hostOf(work: NodeWork, id: number, { brokers }: ClusterSurvey): Promise<string> {
+export async function hostOf(work: NodeOperation, id: number, { brokers }: ClusterSurvey): Promise<string> {
   const broker = brokers.find((each) => each.id === id);
   if (broker !== undefined) return broker.host;
   const { nodes } = await work.client.call(apiKey.DescribeQuorum, quorumRequest);

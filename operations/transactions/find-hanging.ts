@@ -42,7 +42,7 @@ export async function hangingAmong(
   partitions: readonly TopicPartition[],
   search: Pick<Search, 'broker' | 'maxTimeoutMs'>,
 ): Promise<HangingTransaction[]> {
-  const old = await withoutMirrored(client, await findOld(client, partitions, search));
+  const old = await withoutMirrored(client, await findLongRunning(client, partitions, search));
   if (old.length === 0) return [];
   const producerIds = [...new Set(old.map(({ producer }) => producer.producerId))];
   const { visible: listed, gaps } = await explain(
@@ -78,7 +78,7 @@ async function partitionsOf(client: Client, transactionalId: string): Promise<Re
   }
 }
 
-async function findOld(
+async function findLongRunning(
   client: Client,
   partitions: readonly TopicPartition[],
   { broker, maxTimeoutMs }: Pick<Search, 'broker' | 'maxTimeoutMs'>,

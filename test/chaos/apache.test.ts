@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { assertGood, short } from './assert-good.ts';
+import { assertNoFindings, short } from './assert-no-findings.ts';
 import { runChaos } from './chaos.ts';
 
 test('a quorum of two Apache Kafka nodes and one Millrace node loses no records under faults', {
@@ -13,12 +13,12 @@ test('a quorum of two Apache Kafka nodes and one Millrace node loses no records 
   if (!requireApacheKafka(t)) return;
   const programs = ['millrace', 'apache', 'apache'] as const;
   const only = byLength(['pause', 'isolate'], ['kill-leader', 'kill-controller', 'pause', 'isolate']);
-  assertGood(await runChaos({ ...short, programs, seed: 2, directory: tempDirFor(t), only }));
+  assertNoFindings(await runChaos({ ...short, programs, seed: 2, directory: tempDirFor(t), only }));
 });
 
 longTest('the checkers report no violations on a three-node Apache Kafka cluster', async (t) => {
   if (process.platform !== 'linux') return t.skip();
   if (!requireApacheKafka(t)) return;
   const only = ['kill-leader', 'isolate-controller', 'pause', 'resets'];
-  assertGood(await runChaos({ ...short, programs: ['apache'], seed: 1, directory: tempDirFor(t), only }));
+  assertNoFindings(await runChaos({ ...short, programs: ['apache'], seed: 1, directory: tempDirFor(t), only }));
 });

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { requireKcat } from '../support/clients/kcat.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { assertGood, fewestOfProducer, short } from './assert-good.ts';
+import { assertNoFindings, fewestOfProducer, short } from './assert-no-findings.ts';
 import { runChaos } from './chaos.ts';
 
 const isLinux = process.platform === 'linux';
 
 test('three nodes lose nothing under faults', { skip: !isLinux }, async (t) => {
-  assertGood(await runChaos({ ...short, programs: ['millrace'], seed: 1, directory: tempDirFor(t) }));
+  assertNoFindings(await runChaos({ ...short, programs: ['millrace'], seed: 1, directory: tempDirFor(t) }));
 });
 
 test('real client libraries lose nothing under faults', { skip: !isLinux }, async (t) => {
@@ -19,7 +19,7 @@ test('real client libraries lose nothing under faults', { skip: !isLinux }, asyn
   const only = ['kill-leader', 'pause', 'isolate-leader', 'resets'];
   const options = { ...short, programs: ['millrace'], only, libraries } as const;
   const result = await runChaos({ ...options, seed: 4, directory: tempDirFor(t) });
-  assertGood(result);
+  assertNoFindings(result);
   assert.deepEqual(Object.keys(result.libraries), libraries);
   for (const [name, { acknowledged, seen }] of Object.entries(result.libraries)) {
     const fewest = fewestOfProducer * short.partitions;
@@ -30,7 +30,7 @@ test('real client libraries lose nothing under faults', { skip: !isLinux }, asyn
 test('a cluster with dedicated controllers loses no records under faults', { skip: !isLinux }, async (t) => {
   const only = ['kill-controller', 'kill-leader', 'without-controllers', 'isolate-controller'];
   const options = { ...short, controllers: 3, programs: ['millrace'], only } as const;
-  assertGood(await runChaos({ ...options, seed: 5, directory: tempDirFor(t) }));
+  assertNoFindings(await runChaos({ ...options, seed: 5, directory: tempDirFor(t) }));
 });
 
 test('the checkers detect records lost with acks=1 while an isolated leader keeps responding', {

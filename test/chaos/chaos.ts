@@ -16,7 +16,7 @@ import {
   possibleFaults,
   rollingRestart,
   shuffled,
-  untilWhole,
+  untilFullyReplicated,
 } from './faults.ts';
 import type { Finding, ReplicaLog, SeenRecord } from './history.ts';
 import { Load } from './load.ts';
@@ -93,7 +93,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
 }
 
 /** The state at the end of the run. */
-interface Final {
+interface FinalState {
   readonly reads: ReadonlyMap<number, readonly SeenRecord[]>;
   readonly replicas: readonly ReplicaLog[];
 }
@@ -120,15 +120,15 @@ class Run {
   async run(): Promise<ChaosResult> {
     this.#cluster.start();
     await this.#createTopic();
-    this.#say('the topic is there');
+    this.#log('the topic is there');
     this.#load.begin();
-    await this.#recovered('the start');
-    await this.#disturb();
+    await this.#awaitRecovery('the start');
+    await this.#injectFaults();
     await this.#load.end();
     return this.#result(await this.#finish());
   }
 
-  async #disturb(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const { random } = this.#context;
     const { seconds, faultSeconds = 6, only, ending } = this.#options;
     const names = [...possibleFaults(this.#context), rolling].filter(
@@ -139,7 +139,7 @@ class Run {
     while (performance.now() < endAtMs && ending?.aborted !== true) {
       if (queue.length === 0) queue = shuffled(names, random);
       const name = queue.pop()!;
-      this.#say(name);
+      this.#log(name);
       if (name === rolling) await rollingRestart(this.#context, recoveryTimeoutMs);
       else {
         const heal = await faults[name](this.#context);
@@ -147,25 +147,25 @@ class Run {
         await heal();
       }
       this.#counts[name] = (this.#counts[name] ?? 0) + 1;
-      await this.#recovered(name);
+      await this.#awaitRecovery(name);
     }
   }
 
   /** Waits until all producers make progress and all replicas are in sync, so that the next fault may hit any node. */
-  async #recovered(fault: string): Promise<void> {
+  async #awaitRecovery(fault: string): Promise<void> {
     const beganAtMs = performance.now();
-    const stuck = await this.#load.progressed(recoveryTimeoutMs, () => this.#reviveTheDead(fault));
+    const stuck = await this.#load.progressed(recoveryTimeoutMs, () => this.#restartCrashedNodes(fault));
     if (stuck.length > 0) {
       this.#recorder.find('no-progress', `${stuck.join(', ')} got nothing done after ${fault}`);
     }
     this.#longestRecoveryMs = Math.max(this.#longestRecoveryMs, Math.round(performance.now() - beganAtMs));
-    if (!(await untilWhole(this.#context, recoveryTimeoutMs))) {
+    if (!(await untilFullyReplicated(this.#context, recoveryTimeoutMs))) {
       this.#recorder.find('no-progress', `controllers or replicas had not caught up after ${fault}`);
     }
-    this.#reviveTheDead(fault);
+    this.#restartCrashedNodes(fault);
   }
 
-  #reviveTheDead(fault: string): void {
+  #restartCrashedNodes(fault: string): void {
     for (const node of this.#cluster.nodes) {
       if (!node.hasDied) continue;
       this.#recorder.find('node-died', `node ${node.nodeId} after ${fault}: ${node.tail()}`);
@@ -173,10 +173,10 @@ class Run {
     }
   }
 
-  async #finish(): Promise<Final> {
+  async #finish(): Promise<FinalState> {
     const { partitions, directory } = this.#options;
     const reads = await this.#load.readAll(recoveryTimeoutMs);
-    await untilWhole(this.#context, recoveryTimeoutMs);
+    await untilFullyReplicated(this.#context, recoveryTimeoutMs);
     for (const nodeId of await this.#cluster.stop()) {
       this.#recorder.find('node-died', `node ${nodeId} did not stop: ${this.#cluster.node(nodeId).tail()}`);
     }
@@ -187,11 +187,11 @@ class Run {
         if (log !== null) replicas.push(log);
       }
     }
-    this.#say(`output of the nodes: ${join(directory, 'node-*.out')}`);
+    this.#log(`output of the nodes: ${join(directory, 'node-*.out')}`);
     return { reads, replicas };
   }
 
-  #result({ reads, replicas }: Final): ChaosResult {
+  #result({ reads, replicas }: FinalState): ChaosResult {
     const { nodes, controllers = 0, programs, seed, seconds } = this.#options;
     const { sends, polls } = this.#recorder;
     const kinds = sends.map(({ outcome }) => outcome.kind);
@@ -237,7 +237,7 @@ class Run {
     }
   }
 
-  #say(line: string): void {
+  #log(line: string): void {
     this.#options.say?.(`${this.#recorder.nowMs()} ms: ${line}`);
   }
 }

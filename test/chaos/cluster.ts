@@ -116,7 +116,7 @@ export class ChaosCluster {
     const killed: number[] = [];
     const stop = async (node: NodeProcess) => {
       if (!(await node.stop(stopTimeoutMs))) killed.push(node.nodeId);
-      await this.#killTheForsaken();
+      await this.#killNodesWithoutQuorum();
     };
     await Promise.all(this.brokers.map(stop));
     await Promise.all(this.controllers.filter(({ isBroker }) => !isBroker).map(stop));
@@ -124,7 +124,7 @@ export class ChaosCluster {
   }
 
   /** Without a quorum, an Apache Kafka broker waits five minutes for its controlled shutdown. That is not a finding. */
-  async #killTheForsaken(): Promise<void> {
+  async #killNodesWithoutQuorum(): Promise<void> {
     const hasQuorum = () => 2 * this.controllers.filter(({ isRunning }) => isRunning).length > this.controllers.length;
     if (hasQuorum()) return;
     const forsaken = this.brokers.filter(({ program, isRunning }) => program === 'apache' && isRunning);

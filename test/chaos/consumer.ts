@@ -92,7 +92,7 @@ export class ChaosConsumer {
     if (found === undefined || found.errorCode !== 0) {
       const code = found?.errorCode ?? response.errorCode;
       this.#client.forgetLeader(this.#topic, partition);
-      if (!retried.has(code)) this.#surprise(partition, position, errorName(code) ?? `error ${code}`);
+      if (!retried.has(code)) this.#reportUnexpected(partition, position, errorName(code) ?? `error ${code}`);
       return null;
     }
     const seen = recordsIn(found.records ?? new Uint8Array(0))
@@ -104,7 +104,7 @@ export class ChaosConsumer {
   }
 
   /** Records an unexpected error. That includes OFFSET_OUT_OF_RANGE, because consumed records must never disappear. */
-  #surprise(partition: number, position: number, error: string): void {
+  #reportUnexpected(partition: number, position: number, error: string): void {
     const what = `${this.#name}: ${error} at offset ${position} of partition ${partition}`;
     this.#recorder.find('consumer-surprise', what);
   }

@@ -32,11 +32,11 @@ const electionTimeoutMs = 180_000;
 const fillerBytes = 1 << 20;
 
 export const faults: Readonly<Record<string, Fault>> = {
-  kill: (context) => killed(context, minority(context)),
-  'kill-controller': async (context) => killed(context, [await controllerOf(context)]),
-  'kill-leader': async (context) => killed(context, [await leaderOf(context)]),
-  pause: (context) => paused(context, minority(context)),
-  'pause-controller': async (context) => paused(context, [await controllerOf(context)]),
+  kill: (context) => killNodes(context, minority(context)),
+  'kill-controller': async (context) => killNodes(context, [await controllerOf(context)]),
+  'kill-leader': async (context) => killNodes(context, [await leaderOf(context)]),
+  pause: (context) => pauseNodes(context, minority(context)),
+  'pause-controller': async (context) => pauseNodes(context, [await controllerOf(context)]),
   stop: async ({ cluster, ...rest }) => {
     const victims = minority({ cluster, ...rest });
     await Promise.all(victims.map((nodeId) => cluster.node(nodeId).stop(stopTimeoutMs)));
@@ -44,18 +44,18 @@ export const faults: Readonly<Record<string, Fault>> = {
       for (const nodeId of victims) cluster.node(nodeId).start();
     };
   },
-  isolate: (context) => cut(context, minority(context), true, true),
-  'isolate-controller': async (context) => cut(context, [await controllerOf(context)], true, true),
-  'isolate-leader': async (context) => cut(context, [await leaderOf(context)], true, true),
+  isolate: (context) => isolateNodes(context, minority(context), true, true),
+  'isolate-controller': async (context) => isolateNodes(context, [await controllerOf(context)], true, true),
+  'isolate-leader': async (context) => isolateNodes(context, [await leaderOf(context)], true, true),
   /** Isolates the leader from other nodes, but not from clients, until a new leader is elected. */
   [deposeLeader]: async (context) => {
     const former = await leaderOf(context);
-    const heal = await cut(context, [former], true, true);
+    const heal = await isolateNodes(context, [former], true, true);
     await untilAnotherLeads(context, former);
     return heal;
   },
-  deaf: (context) => cut(context, minority(context), true, false),
-  mute: (context) => cut(context, minority(context), false, true),
+  deaf: (context) => isolateNodes(context, minority(context), true, false),
+  mute: (context) => isolateNodes(context, minority(context), false, true),
   /** Cuts a broker off from the controllers, but not from the other brokers. */
   [withoutControllers]: async ({ cluster, random }) => {
     const victim = pick(random, cluster.brokers).nodeId;
@@ -117,12 +117,15 @@ export async function rollingRestart(context: FaultContext, timeoutMs: number): 
   for (const node of context.cluster.nodes) {
     await node.stop(stopTimeoutMs);
     node.start();
-    await untilWhole(context, timeoutMs);
+    await untilFullyReplicated(context, timeoutMs);
   }
 }
 
 /** Returns whether all controllers caught up and all replicas were in sync before the timeout. */
-export async function untilWhole({ cluster, client, topic }: FaultContext, timeoutMs: number): Promise<boolean> {
+export async function untilFullyReplicated(
+  { cluster, client, topic }: FaultContext,
+  timeoutMs: number,
+): Promise<boolean> {
   const limit = new TimeLimit(timeoutMs);
   // The metadata log grows even when idle, so a node is back once it has a record committed after its start.
   let wanted = Number.POSITIVE_INFINITY;
@@ -173,21 +176,21 @@ async function fillUp(path: string): Promise<void> {
   }
 }
 
-async function killed({ cluster }: FaultContext, victims: readonly number[]): Promise<() => Promise<void>> {
+async function killNodes({ cluster }: FaultContext, victims: readonly number[]): Promise<() => Promise<void>> {
   await Promise.all(victims.map((nodeId) => cluster.node(nodeId).kill()));
   return async () => {
     for (const nodeId of victims) cluster.node(nodeId).start();
   };
 }
 
-async function paused({ cluster }: FaultContext, victims: readonly number[]): Promise<() => Promise<void>> {
+async function pauseNodes({ cluster }: FaultContext, victims: readonly number[]): Promise<() => Promise<void>> {
   for (const nodeId of victims) cluster.node(nodeId).pause();
   return async () => {
     for (const nodeId of victims) cluster.node(nodeId).resume();
   };
 }
 
-async function cut(
+async function isolateNodes(
   { cluster }: FaultContext,
   victims: readonly number[],
   inbound: boolean,

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { LocalNode } from '../../cli/millrace/cluster/layout.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 
 export type Program = 'millrace' | 'apache';
 
@@ -50,7 +50,7 @@ export class NodeProcess {
     const output = openSync(this.output, 'a');
     const child = spawn(this.#command[0], this.#command.slice(1), { stdio: ['ignore', output, output] });
     closeSync(output);
-    dieWithUs(child);
+    killOnExit(child);
     this.#child = child;
     this.#ended = new Promise((resolve) => child.once('exit', () => resolve()));
     this.isExpectedToEnd = false;

@@ -107,7 +107,7 @@ export class ChaosProducer {
             return { kind: 'acknowledged', offset: code === 0 ? offset : -1 };
           }
           if (perhapsWritten.has(code)) isPerhapsWritten = true;
-          else if (!notWritten.has(code)) return this.#surprise(last, values);
+          else if (!notWritten.has(code)) return this.#reportUnexpected(last, values);
         }
       } catch (error) {
         if (!(error instanceof NoResponse)) throw error;
@@ -121,7 +121,7 @@ export class ChaosProducer {
   }
 
   /** Records an error that an idempotent producer only sees after data loss. The producer continues with a new ID. */
-  #surprise(error: string, values: readonly string[]): SendOutcome {
+  #reportUnexpected(error: string, values: readonly string[]): SendOutcome {
     this.#recorder.find(
       'producer-surprise',
       `producer ${this.id}: ${error} for ${values[0]}, sequence ${this.#sequence}`,

@@ -10,10 +10,10 @@ export class Recorder {
   isStopping = false;
   /** Once set, producers stop retrying pending sends. */
   isOver = false;
-  readonly #say: (line: string) => void;
+  readonly #log: (line: string) => void;
 
   constructor(say: (line: string) => void = () => {}) {
-    this.#say = say;
+    this.#log = say;
   }
 
   nowMs(): number {
@@ -40,6 +40,6 @@ export class Recorder {
 
   find(kind: Finding['kind'], what: string): void {
     this.findings.push({ kind, what: `${what} (at ${this.nowMs()} ms)` });
-    this.#say(`${this.nowMs()} ms: ${kind}: ${what}`);
+    this.#log(`${this.nowMs()} ms: ${kind}: ${what}`);
   }
 }

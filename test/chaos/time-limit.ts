@@ -6,18 +6,18 @@ const maxPerLookMs = 1000;
  * machine also delays the other processes.
  */
 export class TimeLimit {
-  #leftMs: number;
+  #remainingMs: number;
   #lastMs = performance.now();
 
   constructor(limitMs: number) {
-    this.#leftMs = limitMs;
+    this.#remainingMs = limitMs;
   }
 
   /** Must be polled regularly. */
   get isOver(): boolean {
     const nowMs = performance.now();
-    this.#leftMs -= Math.min(nowMs - this.#lastMs, maxPerLookMs);
+    this.#remainingMs -= Math.min(nowMs - this.#lastMs, maxPerLookMs);
     this.#lastMs = nowMs;
-    return this.#leftMs < 0;
+    return this.#remainingMs < 0;
   }
 }

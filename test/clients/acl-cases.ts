@@ -3,7 +3,7 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import type { DifferentialCase } from './differential-cases.ts';
 
-function one(label: string, key: number, version: number, message: object): DifferentialCase {
+function singleCase(label: string, key: number, version: number, message: object): DifferentialCase {
   return { label, key, version, message };
 }
 
@@ -41,9 +41,9 @@ const filters: Readonly<Record<string, object>> = {
   'an unknown permission': { ...anyAcl, permissionType: 9 },
 };
 
-const described = (title: string): DifferentialCase[] =>
+const describeCases = (title: string): DifferentialCase[] =>
   Object.entries(filters).map(([name, filter]) =>
-    one(`DescribeAcls ${title}: ${name}`, apiKey.DescribeAcls, 3, filter),
+    singleCase(`DescribeAcls ${title}: ${name}`, apiKey.DescribeAcls, 3, filter),
   );
 
 const rule = {
@@ -136,14 +136,14 @@ const quotaFilters: readonly (readonly [title: string, components: readonly obje
 ];
 
 export const aclCases: readonly DifferentialCase[] = [
-  ...described('before'),
-  one('CreateAcls', apiKey.CreateAcls, 3, { creations }),
-  one('CreateAcls with an unknown operation', apiKey.CreateAcls, 3, { creations: [{ ...rule, operation: 99 }] }),
-  one('CreateAcls for all sorts of hosts', apiKey.CreateAcls, 3, {
+  ...describeCases('before'),
+  singleCase('CreateAcls', apiKey.CreateAcls, 3, { creations }),
+  singleCase('CreateAcls with an unknown operation', apiKey.CreateAcls, 3, { creations: [{ ...rule, operation: 99 }] }),
+  singleCase('CreateAcls for all sorts of hosts', apiKey.CreateAcls, 3, {
     creations: hosts.map((host) => ({ ...rule, host, principal: 'User:hosts' })),
   }),
-  ...described('after'),
-  one('DeleteAcls', apiKey.DeleteAcls, 3, {
+  ...describeCases('after'),
+  singleCase('DeleteAcls', apiKey.DeleteAcls, 3, {
     filters: [
       { ...anyAcl, principalFilter: 'User:made', operation: 8 },
       { ...anyAcl, resourceNameFilter: 'made', patternTypeFilter: 2 },
@@ -152,12 +152,12 @@ export const aclCases: readonly DifferentialCase[] = [
   }),
   ...Object.entries(filters)
     .filter(([name]) => name.startsWith('an unknown') && name !== 'an unknown pattern')
-    .map(([name, filter]) => one(`DeleteAcls with ${name}`, apiKey.DeleteAcls, 3, { filters: [filter] })),
-  one('DescribeAcls at last', apiKey.DescribeAcls, 3, anyAcl),
+    .map(([name, filter]) => singleCase(`DeleteAcls with ${name}`, apiKey.DeleteAcls, 3, { filters: [filter] })),
+  singleCase('DescribeAcls at last', apiKey.DescribeAcls, 3, anyAcl),
   ...alterations.map(([title, entity, ops]) =>
-    one(`AlterClientQuotas of ${title}`, apiKey.AlterClientQuotas, 1, { entries: [{ entity, ops }] }),
+    singleCase(`AlterClientQuotas of ${title}`, apiKey.AlterClientQuotas, 1, { entries: [{ entity, ops }] }),
   ),
   ...quotaFilters.map(([title, components, strict]) =>
-    one(`DescribeClientQuotas of ${title}`, apiKey.DescribeClientQuotas, 1, { components, strict }),
+    singleCase(`DescribeClientQuotas of ${title}`, apiKey.DescribeClientQuotas, 1, { components, strict }),
   ),
 ];

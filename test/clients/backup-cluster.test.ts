@@ -10,7 +10,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { setGroupOffsets } from '../../client/groups.ts';
 import { BackupDestination, storedSegment } from '../../operations/backup/destination.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
@@ -20,7 +20,7 @@ import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { Backups, fill, readPartitions, textOf } from './backup/backups.ts';
-import { transactionsAreWhole } from './backup/transactions.ts';
+import { checkTransactionsAtomic } from './backup/transactions.ts';
 
 const labelsIn = ({ committed }: { committed: readonly { value: Uint8Array | null }[] }): string =>
   committed.map(({ value }) => textOf(value)[0]).join('');
@@ -33,7 +33,7 @@ async function threeNodes(t: TestContext) {
   return { cluster, client };
 }
 
-function leads(client: Client, topic: string, node: number, inSyncCount: number): Promise<true> {
+function untilLeader(client: Client, topic: string, node: number, inSyncCount: number): Promise<true> {
   return eventually(async () => {
     const { leader, inSyncReplicas } = (await client.admin.topic(topic)).partitions[0]!;
     return leader === node && inSyncReplicas.length === inSyncCount;
@@ -51,7 +51,7 @@ test('a backup continues when the leader dies, and drops records that an unclean
   const first = await backups.createWhile(() => cluster.node(1).kill());
   assert.equal(labelsIn(await backups.read(first)), 'a'.repeat(200));
 
-  await leads(client, 'loose', 2, 1);
+  await untilLeader(client, 'loose', 2, 1);
   await fill(client, 'loose', 100, 'b');
   const second = await backups.create();
   assert.equal(labelsIn(await backups.read(second)), 'a'.repeat(200) + 'b'.repeat(100));
@@ -61,7 +61,7 @@ test('a backup continues when the leader dies, and drops records that an unclean
   const third = await backups.createWhile(async () => {
     await cluster.node(2).kill();
     await cluster.node(1).start();
-    await leads(client, 'loose', 1, 1);
+    await untilLeader(client, 'loose', 1, 1);
     await fill(client, 'loose', 400, 'd');
   });
   assert.equal(labelsIn(await backups.read(third)), 'a'.repeat(200) + 'd'.repeat(400));
@@ -76,7 +76,7 @@ test('a backup continues when the leader dies, and drops records that an unclean
 
 test('transactions across three brokers are backed up atomically', async (t) => {
   const { cluster } = await threeNodes(t);
-  await transactionsAreWhole(() => connect({ bootstrap: cluster.bootstrap() }), byLength(3, 30));
+  await checkTransactionsAtomic(() => connect({ bootstrap: cluster.bootstrap() }), byLength(3, 30));
 });
 
 test('the S3 server copies tiered segments, and the backup outlives their topic', async (t) => {
@@ -107,7 +107,7 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   await fill(client, 'old', 10, 'b');
   const config = join(tempDirFor(t), 'server.properties');
   writeFileSync(config, propertiesText(properties));
-  const millrace = new MillraceHere(node.bootstrap);
+  const millrace = new InProcessCli(node.bootstrap);
   const address = `s3://${bucket}/backups`;
   const created = JSON.parse(await millrace.run(`backup create --to ${address} --config ${config} --format json`));
   assert.ok(created.fromTierBytes > 3e6 && created.addedBytes === created.sizeBytes, JSON.stringify(created));

@@ -9,10 +9,10 @@ import './backup/encryption.ts';
 import './backup/resuming.ts';
 import './backup/visibility.ts';
 import { node } from './backup/node.ts';
-import { transactionsAreWhole } from './backup/transactions.ts';
+import { checkTransactionsAtomic } from './backup/transactions.ts';
 
 test('a transaction is backed up atomically, together with its offsets', () =>
-  transactionsAreWhole(
+  checkTransactionsAtomic(
     () => connect({ bootstrap: node.bootstrap, authenticate: ownAuthentication('PLAIN') }),
     byLength(8, 100),
   ));

@@ -13,7 +13,7 @@ const main = resolve(import.meta.dirname, '../../bench/claims/main.ts');
 const claims = (...args: string[]) => runCommand(process.execPath, [main, ...args]);
 
 /** Runs one short measurement of a claim, without a warm-up. */
-async function briefly(t: TestContext, claim: string) {
+async function runBriefly(t: TestContext, claim: string) {
   const directory = tempDirFor(t);
   const [results, page] = ['results.jsonl', 'page.html'].map((name) => join(directory, name));
   const { code, stdout, stderr } = await claims(
@@ -26,7 +26,7 @@ async function briefly(t: TestContext, claim: string) {
 
 test('measuring two claims produces a table, a page and result lines', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
-  const { runs, stdout, page } = await briefly(t, 'transactions');
+  const { runs, stdout, page } = await runBriefly(t, 'transactions');
   assert.deepEqual(
     runs.map(({ workload }) => workload),
     ['claim transactions', 'claim transactions-100'],
@@ -38,7 +38,7 @@ test('measuring two claims produces a table, a page and result lines', async (t)
 
 test('a claim with acks=1 waits for its followers', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
-  const [run] = (await briefly(t, 'producer-acks-1')).runs;
+  const [run] = (await runBriefly(t, 'producer-acks-1')).runs;
   const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => roundValues(run, 'ours', name)[0]);
   assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
 });

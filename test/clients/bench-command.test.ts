@@ -21,16 +21,16 @@ import { splitBatches } from '../../engine/protocol/records/split-batches.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../support/nodes/millrace.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { jaas, saslClient } from '../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until } from '../support/nodes/until.ts';
 
 const launcher = join(import.meta.dirname, '../../bin/millrace.js');
 const brief = '--seconds 0.1 --rounds 1 --warm-up 0 --max-disk 100MB';
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const generator = new Generator(2);
 const { signal } = new AbortController();
 let node: Millrace;
@@ -252,7 +252,7 @@ test('Ctrl-C deletes the topics of the run', async () => {
   await untilNoTopics();
   const words = `bench latency --rate 10 --seconds 600 --warm-up 0 --no-out -s ${server}`;
   const child = spawn(process.execPath, [launcher, ...words.split(' ')], { stdio: 'ignore' });
-  dieWithUs(child);
+  killOnExit(child);
   await until(async () => (await client.admin.topics()).length > 0);
   child.kill('SIGINT');
   assert.deepEqual(await once(child, 'exit'), [130, null]);

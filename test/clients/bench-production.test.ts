@@ -23,7 +23,7 @@ import { groupOffsets } from '../../client/groups.ts';
 import { changeQuotas } from '../../client/quotas.ts';
 import { aclOperation, aclPermission, aclResource } from '../../engine/security/acl-codes.ts';
 import { runOurs } from '../support/apache/same-command.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -61,7 +61,7 @@ function spawnBench(words: string) {
   const child = spawn(process.execPath, [join(root, 'bin/millrace.js'), 'bench', ...words.split(' ')], {
     stdio: 'ignore',
   });
-  dieWithUs(child);
+  killOnExit(child);
   return child;
 }
 

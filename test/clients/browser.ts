@@ -17,12 +17,12 @@ export async function startBrowser(t: Skippable): Promise<Browser | null> {
 /** An optional directory for screenshots. */
 export const pictures = process.env.MILLRACE_PICTURES;
 
-export async function picture(page: Page, name: string): Promise<void> {
+export async function saveScreenshot(page: Page, name: string): Promise<void> {
   if (pictures !== undefined) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true });
 }
 
 /** Clicks a button in the console's dialog, and returns the dialog's text. */
-export async function respond(page: Page, button: string): Promise<string> {
+export async function answerDialog(page: Page, button: string): Promise<string> {
   const request = page.getByRole('dialog');
   const text = await request.innerText();
   await request.getByRole('button', { name: button }).click();

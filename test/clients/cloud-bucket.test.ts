@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { MockAws } from '../support/nodes/mock-aws.ts';
 import { startS3Server } from '../support/nodes/s3-server.ts';
@@ -40,14 +40,14 @@ test('a broker tiers with a task role, and an encrypted backup within its tier i
   await Promise.all(values.map((value) => producer.send({ topic: 'orders', value })));
   const topic = new TieredTopic(client, 'orders', aws.home);
   topic.writtenCount = values.length;
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   assert.deepEqual(aws.issued, ['container-task']);
 
   Object.assign(process.env, env);
   writeFileSync(join(aws.home, 'key'), randomBytes(32).toString('base64'));
   writeFileSync(join(aws.home, 'server.properties'), propertiesText(properties));
   const place = `s3://${bucket}/backups --key-file ${aws.home}/key --config ${aws.home}/server.properties`;
-  const millrace = new MillraceHere(bootstrap);
+  const millrace = new InProcessCli(bootstrap);
   assert.match(await millrace.run(`backup create --to ${place}`), /of it from tiered storage/);
   assert.match(await millrace.run(`backup verify --from ${place}`), /is sound/);
   const restored = await millrace.run(`backup restore --from ${place} --topics orders --as again`);

@@ -15,14 +15,14 @@ const reassignPartitions = 'org.apache.kafka.tools.reassign.ReassignPartitionsCo
 const tools = new ApacheTools();
 after(() => tools.close());
 
-interface Line {
+interface PartitionRow {
   readonly leader: number;
   readonly replicas: number[];
   readonly isr: number[];
 }
 
 /** Describes the topic through broker `id`, or through any broker. */
-async function describe(cluster: TestCluster, topic: string, id?: number): Promise<Line[]> {
+async function describe(cluster: TestCluster, topic: string, id?: number): Promise<PartitionRow[]> {
   await cluster.informed();
   const at = ['--bootstrap-server', cluster.bootstrap(id)];
   const text = await tools.output(tool.topics, [...at, '--describe', '--topic', topic]);

@@ -130,7 +130,7 @@ function cleanedOffset(root: string): number {
   return found;
 }
 
-async function fewerThan(port: number, count: number): Promise<KeyedRecord[]> {
+async function untilFewerThan(port: number, count: number): Promise<KeyedRecord[]> {
   return eventually(async () => {
     const records = await readAll(port);
     assertNewest(records);
@@ -145,7 +145,7 @@ test("Apache Kafka and Millrace continue cleaning each other's directories", asy
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('compacted', 1, { configs: compacted });
   await produce(node.port, [0, 1, 2, 3, 4]);
-  await fewerThan(node.port, 500);
+  await untilFewerThan(node.port, 500);
   await node.stop();
   const oursUpTo = cleanedOffset(root);
   assert.ok(oursUpTo > 0);
@@ -168,7 +168,7 @@ test("Apache Kafka and Millrace continue cleaning each other's directories", asy
   assert.equal(consumed.trimEnd().split('\n').length, ours);
   assert.deepEqual(seen, newest);
   await produce(apache.port, [0, 4]);
-  await fewerThan(apache.port, 500);
+  await untilFewerThan(apache.port, 500);
   await apache.stop();
   // Check only storage errors. The controller may log ERROR at startup if a request arrives before it is active.
   assert.doesNotMatch(apache.output(), /corrupt|uncleanable|\bERROR\b.*\(org\.apache\.kafka\.storage/i);
@@ -179,7 +179,7 @@ test("Apache Kafka and Millrace continue cleaning each other's directories", asy
   assert.deepEqual(await scrubBroker(node.port), []);
   assertNewest(await readAll(node.port));
   await produce(node.port, [0, 3]);
-  await fewerThan(node.port, 500);
+  await untilFewerThan(node.port, 500);
   await node.stop();
   assert.ok(cleanedOffset(root) > theirsUpTo);
   assert.doesNotMatch(node.output(), /"level":"error"/);

@@ -48,7 +48,7 @@ test('variables resolve as in Apache Kafka, and are rejected only where it rejec
   let filled = 0;
   for (const [at, text] of texts.entries()) {
     const theirs = responses[at] === 'refused' ? null : decodeURIComponent(responses[at].slice(1));
-    const ours = filledIn(settings, text);
+    const ours = resolveVariables(settings, text);
     if (ours === null) assert.ok(theirs === null || /\$\{(env|file|dir):/.test(theirs), `${text} is ${theirs}`);
     else assert.equal(ours, theirs, text);
     if (ours !== null && ours !== text) filled += 1;
@@ -56,7 +56,7 @@ test('variables resolve as in Apache Kafka, and are rejected only where it rejec
   assert.ok(filled > 50, `${filled} texts had values`);
 });
 
-function filledIn(settings: ReadonlyMap<string, string>, text: string): string | null {
+function resolveVariables(settings: ReadonlyMap<string, string>, text: string): string | null {
   try {
     return withProvidedValues(new Map([...settings, ['value', text]])).get('value')!;
   } catch (error) {

@@ -17,20 +17,21 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '../../engine/security/acl-codes.ts';
 import { ClusterClaims } from '../../operations/lease/claims.ts';
 import { runOurs } from '../support/apache/same-command.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { openTransaction, writeInTransaction } from '../support/clients/open-transactions.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
 import { longTest } from '../support/nodes/run-length.ts';
 import { tieredAtOnce } from '../support/nodes/tiered-topic.ts';
 import { eventually, until } from '../support/nodes/until.ts';
-import { respond } from './browser.ts';
+import { answerDialog } from './browser.ts';
 import { ask, backups, bootstrap, client, millrace, nodes, type User } from './console-operations/cluster.ts';
-import { inBrowser, look } from './console-operations/pages.ts';
-import { holding } from './lease-checks.ts';
+import { checkPage, inBrowser } from './console-operations/pages.ts';
+import { withLease } from './lease-checks.ts';
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
-const alerted = (page: Page, text: string | RegExp) => page.getByRole('alert').getByText(text).waitFor();
-const ended = (page: Page, name: string) => page.getByRole('heading', { name: `Last operation: ${name}` }).waitFor();
+const untilAlert = (page: Page, text: string | RegExp) => page.getByRole('alert').getByText(text).waitFor();
+const untilOperationEnds = (page: Page, name: string) =>
+  page.getByRole('heading', { name: `Last operation: ${name}` }).waitFor();
 const partitionsOf = async (topic: string) =>
   (await client.admin.allTopics()).find(({ name }) => name === topic)!.partitions;
 
@@ -44,7 +45,7 @@ async function createOn(name: string, ...replicas: readonly number[][]): Promise
   await settled();
 }
 
-async function assertTidy(): Promise<void> {
+async function assertNoLeftovers(): Promise<void> {
   await until(
     async () => (await listReassignments(client)).size + (await new ClusterClaims(client).read()).length === 0,
   );
@@ -78,12 +79,12 @@ inBrowser(
     const refusals = { '': 'Enter new replicas', one: 'must be broker ids', '9': 'has no broker 9', '1': 'already' };
     for (const [replicas, reason] of Object.entries(refusals)) {
       await reassign(page, 0, replicas);
-      await alerted(page, reason);
+      await untilAlert(page, reason);
     }
     await reassign(page, 0, '2', '0.001');
-    assert.match(await respond(page, 'Reassign them'), /orders-0 \(10 MB\) moves from broker 1 to broker 2/);
+    assert.match(await answerDialog(page, 'Reassign them'), /orders-0 \(10 MB\) moves from broker 1 to broker 2/);
     await page.getByRole('progressbar', { name: 'Replicated to broker 2' }).waitFor();
-    await look(page, 'reassignments');
+    await checkPage(page, 'reassignments');
     assert.equal((await ask('admin', 'POST reassignments', reassignment)).status, 409);
     assert.match(
       await millrace.run('node drain 2 --timeout 0', 1),
@@ -91,14 +92,14 @@ inBrowser(
     );
     assert.equal((await ask('admin', 'DELETE operation?id=earlier')).status, 404);
     await click(page, 'Stop');
-    await respond(page, 'Stop it');
-    await ended(page, 'reassign partitions stopped');
-    await assertTidy();
+    await answerDialog(page, 'Stop it');
+    await untilOperationEnds(page, 'reassign partitions stopped');
+    await assertNoLeftovers();
     await until(async () => (await partitionsOf('orders'))[0].replicas.join() === '1');
 
     await reassign(page, 1, '1, 2');
-    await respond(page, 'Reassign them');
-    await ended(page, 'reassign partitions done');
+    await answerDialog(page, 'Reassign them');
+    await untilOperationEnds(page, 'reassign partitions done');
     await settled();
     assert.deepEqual((await partitionsOf('orders'))[1].replicas, [1, 2]);
   },
@@ -116,8 +117,8 @@ inBrowser(
     assert.equal((await ask('admin', 'POST reassignments/plan', reassignment)).status, 409);
     await page.goto('#/moves');
     await click(page, 'Cancel');
-    await respond(page, 'Revert it');
-    await ended(page, 'cancel a reassignment done');
+    await answerDialog(page, 'Revert it');
+    await untilOperationEnds(page, 'cancel a reassignment done');
     await settled();
     assert.match(
       (await tool('--verify')).stdout,
@@ -133,9 +134,9 @@ inBrowser('preferred leaders are elected', 'admin', async (page) => {
   await settled();
   await page.goto('#/elections');
   await page.getByRole('row', { name: 'led-0' }).waitFor();
-  await look(page, 'elections');
+  await checkPage(page, 'elections');
   await click(page, 'Elect all preferred leaders');
-  await respond(page, 'Elect');
+  await answerDialog(page, 'Elect');
   await page.getByText('Elected 1 leader.').waitFor();
   await settled();
   assert.equal((await partitionsOf('led'))[0].leader, 3);
@@ -151,7 +152,7 @@ inBrowser("the console's plan matches the command's, and a broker is drained and
   await page.getByLabel('Sample traffic').fill('0');
   await click(page, 'Make a plan');
   await page.getByRole('heading', { name: 'Planned reassignments' }).waitFor();
-  await look(page, 'balance');
+  await checkPage(page, 'balance');
 
   const replicasOn3 = async () =>
     (await client.admin.allTopics())
@@ -163,17 +164,17 @@ inBrowser("the console's plan matches the command's, and a broker is drained and
   await page.getByLabel('Sample traffic').fill('0');
   await click(page, 'Drain broker 3');
   await page.getByRole('dialog').waitFor();
-  await look(page, 'drain');
-  await respond(page, 'Drain it');
-  await ended(page, 'drain broker 3 done');
+  await checkPage(page, 'drain');
+  await answerDialog(page, 'Drain it');
+  await untilOperationEnds(page, 'drain broker 3 done');
   await until(async () => (await replicasOn3()) === 0);
   await page.getByRole('button', { name: 'Refill broker 3' }).waitFor();
-  await look(page, 'brokers');
+  await checkPage(page, 'brokers');
   await click(page, 'Refill broker 3');
-  await respond(page, 'Refill it');
-  await ended(page, 'refill broker 3 done');
+  await answerDialog(page, 'Refill it');
+  await untilOperationEnds(page, 'refill broker 3 done');
   await until(async () => (await replicasOn3()) > 0);
-  await assertTidy();
+  await assertNoLeftovers();
 });
 
 inBrowser('open and hanging transactions are aborted, and their records are marked', 'admin', async (page) => {
@@ -199,12 +200,12 @@ inBrowser('open and hanging transactions are aborted, and their records are mark
   await click(page, 'Find');
   const hanging = page.getByRole('row', { name: '777777' });
   await hanging.waitFor();
-  await look(page, 'transactions');
+  await checkPage(page, 'transactions');
   await hanging.getByRole('button').click();
-  await respond(page, 'Abort it');
+  await answerDialog(page, 'Abort it');
   await page.getByText('The transaction in payments-0 was aborted.').waitFor();
   await page.getByRole('row', { name: 'checkout' }).getByRole('button').click();
-  await respond(page, 'Abort it');
+  await answerDialog(page, 'Abort it');
   await until(async () => (await states()).join() === 'aborted,aborted,');
   await using writing = await connect({ bootstrap });
   const writer = new TransactionWriter(writing, 'checkout');
@@ -216,7 +217,7 @@ inBrowser('open and hanging transactions are aborted, and their records are mark
   await page.locator('summary', { hasText: 'order' }).click();
   assert.equal(await page.getByText('aborted', { exact: true }).count(), 2);
   await page.getByText('attempt: 00 00 00 07 binary, int32 7').waitFor();
-  await look(page, 'records');
+  await checkPage(page, 'records');
   await click(page, 'Fold line 2');
   assert.match(await page.locator('.code').innerText(), /"order": \{ … \},\s+"note": "<b>"/);
 });
@@ -228,26 +229,26 @@ inBrowser('a queue is set up, and settings are explained and take units', 'admin
   await page.getByLabel('Delivery attempts').fill('many');
   await page.getByLabel('Dead-letter topic').fill('dlq.mails');
   await click(page, 'Save the queue');
-  await respond(page, 'Configure it');
-  await alerted(page, 'share.delivery.count.limit');
+  await answerDialog(page, 'Configure it');
+  await untilAlert(page, 'share.delivery.count.limit');
   assert.equal(await client.admin.findTopic('dlq.mails'), null, 'invalid settings leave no topic behind');
   await page.getByLabel('Delivery attempts').fill('3');
   await page.getByLabel('Backoff (ms').fill('2s');
   await click(page, 'Save the queue');
-  await respond(page, 'Configure it');
+  await answerDialog(page, 'Configure it');
   await page.getByText('The queue is configured.').waitFor();
   await until(async () => /millrace.share.retry.backoff.ms\W+2000/.test(await millrace.run('config group mailers')));
   await until(async () => (await millrace.run('dlq list')).includes('dlq.mails'));
   await page.getByRole('row', { name: /The maximum number of delivery attempts/ }).waitFor();
-  await look(page, 'queue');
+  await checkPage(page, 'queue');
 
   await page.goto('#/topics/__transaction_state/settings');
   await page.getByText('The cluster keeps its own state').waitFor();
   await click(page, 'Change segment.bytes');
   await page.getByLabel('New value of segment.bytes').fill('2 GiB');
-  await look(page, 'settings');
+  await checkPage(page, 'settings');
   await click(page, 'Set');
-  assert.match(await respond(page, 'Cancel'), /This is an internal topic.*100 MiB.*2 GiB\s+2147483648/s);
+  assert.match(await answerDialog(page, 'Cancel'), /This is an internal topic.*100 MiB.*2 GiB\s+2147483648/s);
 });
 
 inBrowser('tiered sizes, delayed records and backups are shown', 'admin', async (page) => {
@@ -262,13 +263,13 @@ inBrowser('tiered sizes, delayed records and backups are shown', 'admin', async 
   await until(async () => (await ask('admin', 'GET delayed-records')).body.partitions[0]?.waiting === 2);
   await page.goto('#/delayed');
   await page.getByRole('row', { name: /^reminders 0 2 \d{4}-/ }).waitFor();
-  await look(page, 'delayed');
+  await checkPage(page, 'delayed');
   await page.goto('#/backups');
   await page.getByRole('row', { name: /payments/ }).waitFor();
-  await alerted(page, 'is damaged');
-  await alerted(page, 'The directory does not exist');
+  await untilAlert(page, 'is damaged');
+  await untilAlert(page, 'The directory does not exist');
   assert.match(await page.locator('dl').innerText(), /Newest backup\s+\d.* old\s+Newest backup of all topics\s+\?/);
-  await look(page, 'backups');
+  await checkPage(page, 'backups');
   const tieredBytes = await eventually(async () => {
     const { archive } = (await ask('admin', 'GET topic-contents')).body;
     const { tier } = JSON.parse(await millrace.run('status --format json'));
@@ -282,7 +283,7 @@ inBrowser('tiered sizes, delayed records and backups are shown', 'admin', async 
     .locator('section', { hasText: 'The cluster keeps' })
     .getByRole('link', { name: '__remote_log_metadata' })
     .waitFor();
-  await look(page, 'topics');
+  await checkPage(page, 'topics');
 });
 
 const moving = { throttle: 1e6, sample: 0 };
@@ -331,15 +332,15 @@ inBrowser('a mirror is shown with its lag, and with the cause of a failure', 'ad
   await page.getByText('There are no mirrors.').waitFor();
   await using east = await startBroker({ topics: { 'east.orders': { partitions: 2 }, 'east.gone': {} } });
   await millrace.run(`mirror create east --from ${east.address} --topics 'east.*' --refresh-interval 200ms`);
-  await new MillraceHere(east.address).run('topic delete east.gone');
+  await new InProcessCli(east.address).run('topic delete east.gone');
   await until(async () => {
     const [{ topics }] = (await ask('admin', 'GET mirrors')).body.mirrors;
     return topics.map(({ state }: { state: string }) => state).join() === 'FAILED,MIRRORING';
   });
   await page.reload();
   await page.getByRole('row', { name: /^east.orders MIRRORING 2 0 / }).waitFor();
-  await alerted(page, 'The topic was deleted at the source.');
-  await look(page, 'mirrors');
+  await untilAlert(page, 'The topic was deleted at the source.');
+  await checkPage(page, 'mirrors');
   await millrace.run('mirror delete east --delete-topics --yes');
 });
 
@@ -354,7 +355,7 @@ inBrowser(
     for (const place of ['Brokers', 'Balance', 'Reassignments', 'Backups', 'Mirrors', 'Delayed records']) {
       await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: place }).click();
       await page.getByRole('heading', { name: place }).waitFor();
-      await alerted(page, 'denied operation Describe on the cluster');
+      await untilAlert(page, 'denied operation Describe on the cluster');
       assert.equal(await page.locator('main :is(button, .loading)').count(), 0, place);
     }
     await page.goto('#/elections');
@@ -373,9 +374,9 @@ inBrowser('an operator cannot drain a broker that hosts topics hidden from that 
   await page.getByText('Hidden, because you are not authorized to describe their topics: 1 partition.').waitFor();
   await page.goto('#/brokers');
   await click(page, 'Drain broker 2');
-  await alerted(page, 'that you are not authorized to describe, so you cannot drain it');
+  await untilAlert(page, 'that you are not authorized to describe, so you cannot drain it');
   await ask('operator', 'POST brokers/2/drain', moving);
-  await ended(page, 'drain broker 2 failed');
+  await untilOperationEnds(page, 'drain broker 2 failed');
   assert.equal(await page.getByText('cordoned').count(), 0);
 });
 
@@ -391,19 +392,19 @@ inBrowser(
   'admin',
   async (page) => {
     await createOn('uneven', [1], [1], [1], [1], [1], [1]);
-    await holding(bootstrap, async () => {
+    await withLease(bootstrap, async () => {
       const started = await Promise.all([1, 2].map(() => ask('admin', 'POST balance', { ...moving, tolerance: 10 })));
       assert.deepEqual(started.map(({ status }) => status).sort(), [200, 409]);
       await page.goto('#/balance');
-      await alerted(page, /`millrace test` .* holds the cluster's lease/);
+      await untilAlert(page, /`millrace test` .* holds the cluster's lease/);
       await page.getByRole('status').getByText('millrace test').waitFor();
     });
     await page.getByLabel('Sample traffic').fill('0');
     await click(page, 'Make a plan');
     await click(page, 'Balance the cluster');
-    await respond(page, 'Balance it');
-    await ended(page, 'balance the cluster done');
-    await assertTidy();
+    await answerDialog(page, 'Balance it');
+    await untilOperationEnds(page, 'balance the cluster done');
+    await assertNoLeftovers();
     assert.equal((await ask('admin', 'POST balance/plan', { ...moving, tolerance: 10 })).body.count, 0);
   },
   longTest,
@@ -420,14 +421,14 @@ inBrowser(
     await page.getByRole('row', { name: /^3 .*down/ }).waitFor();
     await page.getByText('unknown while the broker does not respond').nth(1).waitFor();
     await click(page, 'Drain broker 3');
-    await alerted(page, 'cannot leave broker 3');
+    await untilAlert(page, 'cannot leave broker 3');
     await page.goto('#/elections');
     const electUnclean = async (): Promise<void> => {
       await page.getByRole('row', { name: 'lossy-0' }).getByRole('button', { name: 'Unclean election' }).click();
-      assert.match(await respond(page, 'Elect and accept the loss'), /permanently lost/);
+      assert.match(await answerDialog(page, 'Elect and accept the loss'), /permanently lost/);
     };
     await electUnclean();
-    await alerted(page, /1 election failed. lossy-0: /);
+    await untilAlert(page, /1 election failed. lossy-0: /);
     await nodes[2].start();
     await electUnclean();
     await until(async () => (await partitionsOf('lossy'))[0].leader === 3);
@@ -446,5 +447,5 @@ longTest('a command finishes the reassignment of a console whose node was stoppe
   await nodes[0].start();
   await until(async () => (await client.admin.nodes()).length === 3);
   await millrace.run('balance run --sample 0');
-  await assertTidy();
+  await assertNoLeftovers();
 });

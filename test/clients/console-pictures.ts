@@ -43,26 +43,28 @@ async function main(): Promise<void> {
     mkdirSync(folder, { recursive: true });
     // Capture the history page first, so that its charts end when the load does.
     await page.setViewportSize({ width: 1200, height: 1180 });
-    await take(page, 'history', 'topics/orders/history');
+    await takeScreenshot(page, 'history', 'topics/orders/history');
     await page.setViewportSize(options.viewport);
-    await take(page, 'overview', '');
-    await take(page, 'topics', 'topics');
-    await take(page, 'messages', 'topics/orders', () => page.locator('summary').first().click());
-    await take(page, 'follow', 'follow/order-1007');
-    await take(page, 'settings', 'topics/orders/settings', () => page.getByLabel('Search').fill('retention'));
-    await take(page, 'balance', 'balance', async () => {
+    await takeScreenshot(page, 'overview', '');
+    await takeScreenshot(page, 'topics', 'topics');
+    await takeScreenshot(page, 'messages', 'topics/orders', () => page.locator('summary').first().click());
+    await takeScreenshot(page, 'follow', 'follow/order-1007');
+    await takeScreenshot(page, 'settings', 'topics/orders/settings', () => page.getByLabel('Search').fill('retention'));
+    await takeScreenshot(page, 'balance', 'balance', async () => {
       await page.getByLabel('Sample traffic').fill('0');
       await page.getByRole('button', { name: 'Make a plan' }).click();
       await page.getByRole('heading', { name: 'Planned reassignments' }).waitFor();
     });
     await page.setViewportSize({ width: 1200, height: 1020 });
-    await take(page, 'brokers', 'brokers', () => page.getByRole('progressbar', { name: 'Load' }).first().waitFor());
+    await takeScreenshot(page, 'brokers', 'brokers', () =>
+      page.getByRole('progressbar', { name: 'Load' }).first().waitFor(),
+    );
   } finally {
     await browser!.close();
   }
 }
 
-async function take(page: Page, name: string, place: string, prepare?: () => Promise<void>): Promise<void> {
+async function takeScreenshot(page: Page, name: string, place: string, prepare?: () => Promise<void>): Promise<void> {
   await page.goto(`/#/${place}`);
   await page.locator('main .card').first().waitFor();
   await prepare?.();

@@ -26,16 +26,16 @@ export async function workWithQueues(tour: Tour): Promise<void> {
   });
   await tour.broker.createTopics({ 'jobs.retry': { configs: retries } });
   await using client = await connect({ bootstrap: tour.broker.address, clientId: tour.markup });
-  await seeShareGroup(tour, client);
+  await checkShareGroup(tour, client);
   await failInRetries(tour, client);
-  await seeDeadLetters(tour);
-  await seeStreamsGroup(tour, client);
+  await checkDeadLetters(tour);
+  await checkStreamsGroup(tour, client);
 }
 
 const cellsOf = async (page: Page, text: string): Promise<string[]> =>
   await page.getByRole('row').filter({ hasText: text }).first().getByRole('cell').allInnerTexts();
 
-async function seeShareGroup({ page, broker, markup, respond, picture }: Tour, client: Client): Promise<void> {
+async function checkShareGroup({ page, broker, markup, respond, picture }: Tour, client: Client): Promise<void> {
   const set = new Map([
     ['share.auto.offset.reset', 'earliest'],
     ['share.record.lock.duration.ms', '3600000'],
@@ -75,7 +75,7 @@ async function failInRetries({ broker, markup }: Tour, client: Client): Promise<
   await broker.read('dlq.jobs', { count: 2 });
 }
 
-async function seeDeadLetters({ page, broker, markup, respond, picture }: Tour): Promise<void> {
+async function checkDeadLetters({ page, broker, markup, respond, picture }: Tour): Promise<void> {
   await page.getByRole('link', { name: 'dlq.jobs' }).click();
   const letter = page.getByRole('row').filter({ hasText: 'workers' });
   await letter.getByText('jobs-0 at 0').click();
@@ -119,7 +119,7 @@ async function seeDeadLetters({ page, broker, markup, respond, picture }: Tour):
   await page.getByText('No dead letters here.').waitFor();
 }
 
-async function seeStreamsGroup({ page, markup, picture }: Tour, client: Client): Promise<void> {
+async function checkStreamsGroup({ page, markup, picture }: Tour, client: Client): Promise<void> {
   await joinAsStreams(client, 'counter', 'jobs');
   await page.goto('/#/groups');
   await page.getByRole('link', { name: 'counter' }).waitFor();

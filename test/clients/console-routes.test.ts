@@ -23,12 +23,12 @@ after(async () => {
   await broker.stop();
 });
 
-async function ask(path: string, body?: object) {
+async function sendRequest(path: string, body?: object) {
   const sent = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
   return JSON.parse((await (await fetch(`http://127.0.0.1:${gateway.ports[0]}${path}`, sent)).text()) || 'null');
 }
 
-const v3 = `/v3/clusters/${(await ask('/v3/clusters')).data[0].cluster_id}`;
+const v3 = `/v3/clusters/${(await sendRequest('/v3/clusters')).data[0].cluster_id}`;
 const fieldOf = (name: string) => (each: Record<string, unknown>) => each[name];
 await broker.produce(
   'orders',
@@ -37,16 +37,16 @@ await broker.produce(
 
 test('groups that read the same partition each show their lag', async () => {
   for (const group of ['audit', 'billing'])
-    await ask(`/console/api/groups/${group}/offsets`, { topic: 'orders', to: '10' });
+    await sendRequest(`/console/api/groups/${group}/offsets`, { topic: 'orders', to: '10' });
   for (const path of ['/console/api/groups', '/console/api/topics/orders/groups'])
-    assert.deepEqual((await ask(path)).map(fieldOf('behind')), [1990, 1990]);
-  const { consumer, consumers } = await ask(`${v3}/consumer-groups/audit`);
+    assert.deepEqual((await sendRequest(path)).map(fieldOf('behind')), [1990, 1990]);
+  const { consumer, consumers } = await sendRequest(`${v3}/consumer-groups/audit`);
   assert.deepEqual([consumer, typeof consumers.related], [consumers, 'string'], 'the link has its earlier name too');
 });
 
 /** Follows `before` as the page does, because a slow machine may need several requests. */
 async function lastRecords(topic: string, query: Record<string, string> = {}): Promise<Record<string, unknown>[]> {
-  const { records, before } = await ask(`/console/api/topics/${topic}/messages?${new URLSearchParams(query)}`);
+  const { records, before } = await sendRequest(`/console/api/topics/${topic}/messages?${new URLSearchParams(query)}`);
   return before === undefined ? records : [...(await lastRecords(topic, { ...query, before })), ...records];
 }
 
@@ -55,7 +55,7 @@ test('the last records are found even if transaction markers follow them', async
   await writer.begin();
   const record = { topic: 'wide', key: null, value: Buffer.from('v'), headers: [] };
   await writer.commit(Array.from({ length: 1000 }, (_, index) => ({ ...record, partition: index % 50 })));
-  await eventually(async () => (await ask('/console/api/topic-contents')).wide.records === 1050, 'all markers');
+  await eventually(async () => (await sendRequest('/console/api/topic-contents')).wide.records === 1050, 'all markers');
   assert.ok((await lastRecords('wide')).length >= 50);
 });
 
@@ -81,18 +81,18 @@ test('records with the same timestamp are found in the order of their offsets', 
 test('a record comes with its bytes and its Protobuf message, so that it can be written again', async () => {
   const schema = 'syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }';
   const key = { type: 'STRING', data: '{"id": 2970}' };
-  await ask(`${v3}/topics/again/records`, {
+  await sendRequest(`${v3}/topics/again/records`, {
     key,
     value: { type: 'PROTOBUF', schema, message_indexes: [1], data: { b: 7 } },
   });
-  const [{ value, original }] = (await ask('/console/api/topics/again/messages?original=true')).records;
+  const [{ value, original }] = (await sendRequest('/console/api/topics/again/messages?original=true')).records;
   assert.deepEqual([value, atob(original.key.bytes), original.value.messageIndexes], [{ b: 7 }, key.data, [1]]);
   assert.equal(Buffer.from(original.value.bytes, 'base64').subarray(5).toString('hex'), '02020807');
 });
 
 test('the proxy rejects a value that does not match its JSON Schema', async () => {
   const write = (data: unknown) =>
-    ask(`${v3}/topics/again/records`, { key: { type: 'JSONSCHEMA', schema: '{"type":"string"}', data } });
+    sendRequest(`${v3}/topics/again/records`, { key: { type: 'JSONSCHEMA', schema: '{"type":"string"}', data } });
   assert.equal((await write('two')).error_code, 200);
   assert.deepEqual(await write(2), {
     error_code: 400,
@@ -105,23 +105,24 @@ test('records in tiered storage are shown, and the topics of the tier and the re
   await client.admin.createTopic({ name: 'tiered', partitions: 1, configs });
   await eventually(async () => {
     await broker.produce('tiered', [{ value: 'v' }]);
-    return (await ask('/console/api/topic-contents')).tiered.tieredRecords > 0;
+    return (await sendRequest('/console/api/topic-contents')).tiered.tieredRecords > 0;
   }, 'records are only in the tier');
-  assert.ok((await ask('/console/api/topics/tiered')).partitions[0].tieredRecords > 0);
+  assert.ok((await sendRequest('/console/api/topics/tiered')).partitions[0].tieredRecords > 0);
   assert.deepEqual(
     [size(0, 6000), size(10, 1), size(null)],
     ['6,000 records in tiered storage', '10 B and 1 record in tiered storage', '?'],
   );
 
-  await ask('/subjects/any/versions', { schema: '"int"' });
-  const topics: { name: string; isInternal: boolean }[] = await ask('/console/api/topics');
+  await sendRequest('/subjects/any/versions', { schema: '"int"' });
+  const topics: { name: string; isInternal: boolean }[] = await sendRequest('/console/api/topics');
   for (const name of ['__remote_log_metadata', '_schemas']) {
     assert.equal(topics.find((each) => each.name === name)?.isInternal, true);
-    const error = await ask(`/console/api/topics/${name}/deletion`, { offsets: [{ partition: 0, offset: 1 }] });
+    const error = await sendRequest(`/console/api/topics/${name}/deletion`, { offsets: [{ partition: 0, offset: 1 }] });
     assert.match(error.message, /is an internal topic/);
   }
 });
 
 test('reassignments are listed at their route and at its deprecated alias', async () => {
-  for (const path of ['/console/api/reassignments', '/console/api/moves']) assert.deepEqual(await ask(path), []);
+  for (const path of ['/console/api/reassignments', '/console/api/moves'])
+    assert.deepEqual(await sendRequest(path), []);
 });

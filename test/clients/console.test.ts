@@ -6,7 +6,7 @@ import { type Broker, startBroker } from '../../embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { eventually, untilResponds } from '../support/nodes/until.ts';
-import { picture, pictures, respond, startBrowser } from './browser.ts';
+import { answerDialog, pictures, saveScreenshot, startBrowser } from './browser.ts';
 import { workWithQueues } from './console-queues.ts';
 
 const longName = 'a'.repeat(249);
@@ -40,7 +40,7 @@ test('the console manages topics, records, groups, schemas and users, starting f
     await untilResponds(root);
     await page.goto('/');
     await page.getByText('all healthy').waitFor();
-    await picture(page, 'overview');
+    await saveScreenshot(page, 'overview');
     // A hand-typed URL may have invalid percent-encoding.
     await page.goto('/#/moves/%');
     await page.getByRole('heading', { name: 'Reassignments' }).waitFor();
@@ -51,7 +51,7 @@ test('the console manages topics, records, groups, schemas and users, starting f
     await writeRecords(page, broker);
     await moveOffsets(page, broker);
     await followRecord(page);
-    await seeHistory(page, broker);
+    await checkHistory(page, broker);
     await deleteRecords(page, broker);
     await registerSchemas(page);
     await writeAgain(page, broker);
@@ -59,7 +59,7 @@ test('the console manages topics, records, groups, schemas and users, starting f
     await changeUsers(page);
     await changePermissions(page);
     await changeQuotas(page);
-    await workWithQueues({ page, broker, respond, picture, markup });
+    await workWithQueues({ page, broker, respond: answerDialog, picture: saveScreenshot, markup });
     // Ignore the 4xx responses that the steps above provoked.
     assert.deepEqual(
       problems.filter((each) => !each.includes('status of 4')),
@@ -96,7 +96,7 @@ async function createTopics(page: Page): Promise<void> {
   await eventually(async () => (await names())[0] === 'payments', 'the list is sorted the other way round');
   await page.getByLabel('Search').fill('ORD');
   assert.deepEqual(await names(), ['orders']);
-  await picture(page, 'topics');
+  await saveScreenshot(page, 'topics');
   await page.getByRole('link', { name: 'orders' }).click();
   await eventually(async () => (await page.title()) === 'orders · Topics · Millrace', 'the page has a title');
 }
@@ -135,7 +135,7 @@ async function writeRecords(page: Page, broker: Broker): Promise<void> {
   ]);
   const downloaded = await new Response(await download.createReadStream()).text();
   assert.ok(downloaded.includes(`"value":${order}`), downloaded);
-  await picture(page, 'messages');
+  await saveScreenshot(page, 'messages');
 
   await page.getByRole('button', { name: 'Produce again' }).click();
   await page.locator('form').last().getByRole('button', { name: 'Produce' }).click();
@@ -225,7 +225,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await open(page, 'Groups');
   const row = page.getByRole('row', { name: 'billing' });
   await row.getByRole('cell', { name: '3', exact: true }).waitFor();
-  await picture(page, 'groups');
+  await saveScreenshot(page, 'groups');
   await page.getByRole('link', { name: 'billing' }).click();
   const form = page.locator('form');
   await form.getByLabel('Topic').fill('payments');
@@ -238,16 +238,16 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await form.getByLabel('Partition').fill('0');
   await form.getByRole('button', { name: 'Set' }).click();
   await page.getByRole('dialog').waitFor();
-  await picture(page, 'question');
+  await saveScreenshot(page, 'question');
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await form.getByRole('button', { name: 'Set' }).click();
   assert.match(
-    await respond(page, 'Reset them'),
+    await answerDialog(page, 'Reset them'),
     /Reset offsets of billing in payments\?.*0\s+1\s+0\s+read 1 record again/s,
   );
   await page.getByText('The offsets of 1 partition were reset.').waitFor();
-  await picture(page, 'group');
+  await saveScreenshot(page, 'group');
   await page.getByRole('row', { name: 'orders 0 2 2' }).waitFor();
 
   // Browsers treat this name as a relative path segment.
@@ -258,7 +258,7 @@ async function moveOffsets(page: Page, broker: Broker): Promise<void> {
   await open(page, 'Groups');
   await page.getByRole('link', { name: '..', exact: true }).click();
   await page.getByRole('button', { name: 'Delete this group' }).click();
-  assert.match(await respond(page, 'Delete the group'), /Delete the group \.\.\?/);
+  assert.match(await answerDialog(page, 'Delete the group'), /Delete the group \.\.\?/);
   await page.getByRole('link', { name: 'billing' }).waitFor();
   assert.equal(await page.getByRole('link', { name: '..', exact: true }).count(), 0);
 }
@@ -274,11 +274,11 @@ async function followRecord(page: Page): Promise<void> {
   await found.first().getByRole('link', { name: 'billing' }).waitFor();
   await found.first().locator('td').last().locator('time').waitFor();
   await found.last().getByText('not yet').waitFor();
-  await picture(page, 'follow');
+  await saveScreenshot(page, 'follow');
 }
 
 /** Uses a separate gateway, which samples topics more often than the broker's. */
-async function seeHistory(page: Page, broker: Broker): Promise<void> {
+async function checkHistory(page: Page, broker: Broker): Promise<void> {
   const bootstrap = broker.address;
   const silent = () => undefined;
   await using gateway = await Gateway.start({
@@ -304,7 +304,7 @@ async function seeHistory(page: Page, broker: Broker): Promise<void> {
   await other.getByText('No partition changed its leader').waitFor();
   // Legends show the latest value while the mouse is elsewhere.
   await other.locator('.u-series', { hasText: 'billing' }).getByText('3', { exact: true }).waitFor();
-  await picture(other, 'history');
+  await saveScreenshot(other, 'history');
   await other.close();
 }
 
@@ -316,17 +316,17 @@ async function deleteRecords(page: Page, broker: Broker): Promise<void> {
   await page.keyboard.press('ControlOrMeta+A');
   await page.keyboard.type('7200000');
   await page.keyboard.press('Enter');
-  assert.match(await respond(page, 'Change it'), /Change retention.ms of topic payments\?.*7 days.*2 hours/s);
+  assert.match(await answerDialog(page, 'Change it'), /Change retention.ms of topic payments\?.*7 days.*2 hours/s);
   await page.getByRole('button', { name: 'Reset retention.ms' }).click();
-  await respond(page, 'Reset it');
+  await answerDialog(page, 'Reset it');
   await page.getByRole('button', { name: 'Reset retention.ms' }).waitFor({ state: 'detached' });
-  await picture(page, 'settings');
+  await saveScreenshot(page, 'settings');
   await page.getByRole('button', { name: 'Delete records' }).click();
-  assert.match(await respond(page, 'Delete them'), /Delete 2 records of payments\?/);
+  assert.match(await answerDialog(page, 'Delete them'), /Delete 2 records of payments\?/);
   await page.getByText('2 records deleted.').waitFor();
   assert.deepEqual(await broker.read('payments'), []);
   await page.getByRole('button', { name: 'Delete this topic' }).click();
-  assert.match(await respond(page, 'Delete the topic'), /0 records in 2 partitions.*billing/s);
+  assert.match(await answerDialog(page, 'Delete the topic'), /0 records in 2 partitions.*billing/s);
   await page.getByRole('link', { name: 'orders' }).waitFor();
 }
 
@@ -343,9 +343,9 @@ async function registerSchemas(page: Page): Promise<void> {
   await form.getByRole('button', { name: 'Register' }).click();
   await page.getByRole('link', { name: '..', exact: true }).click();
   await page.getByText('int64 id = 1;').first().waitFor();
-  await picture(page, 'schema');
+  await saveScreenshot(page, 'schema');
   await page.getByRole('button', { name: 'Delete this version' }).click();
-  await respond(page, 'Delete');
+  await answerDialog(page, 'Delete');
   await page.getByText('No schemas yet.').waitFor();
 }
 async function changeUsers(page: Page): Promise<void> {
@@ -368,9 +368,9 @@ async function changeUsers(page: Page): Promise<void> {
   const fields = await Promise.all((await page.locator('input').all()).map((field) => field.inputValue()));
   const kept = JSON.stringify([await page.content(), fields, await page.context().storageState(), page.url()]);
   assert.doesNotMatch(kept, /secret/, 'no password is left in the page');
-  await picture(page, 'users');
+  await saveScreenshot(page, 'users');
   await page.getByRole('button', { name: 'Delete alice' }).click();
-  await respond(page, 'Delete the user');
+  await answerDialog(page, 'Delete the user');
   await page.getByText('No users yet.').waitFor();
 }
 
@@ -382,15 +382,15 @@ async function changePermissions(page: Page): Promise<void> {
     await form.getByLabel('Operation').selectOption('read');
     await form.getByLabel('Name, or').fill('orders');
     await form.getByRole('button', { name: 'Add' }).click();
-    return respond(page, button);
+    return answerDialog(page, button);
   };
   assert.match(await add('User:alice', 'Cancel'), /Everybody can use topic orders now/);
   assert.equal(await page.locator('tbody tr').count(), 0);
   await add('User:alice', 'Add it');
   await page.getByRole('cell', { name: 'topic orders', exact: true }).waitFor();
-  await picture(page, 'permissions');
+  await saveScreenshot(page, 'permissions');
   await page.getByRole('button', { name: 'Delete User:alice' }).click();
-  await respond(page, 'Delete it');
+  await answerDialog(page, 'Delete it');
   await page.getByText('No ACLs yet').waitFor();
 }
 
@@ -412,9 +412,9 @@ async function changeQuotas(page: Page): Promise<void> {
   await form.getByRole('button', { name: 'Set' }).click();
   await row.getByText('Request time').waitFor({ state: 'detached' });
   await row.getByText('Produce rate').waitFor();
-  await picture(page, 'quotas');
+  await saveScreenshot(page, 'quotas');
   await row.getByRole('button', { name: 'Remove' }).click();
-  await respond(page, 'Remove them');
+  await answerDialog(page, 'Remove them');
   await page.getByText('No quotas yet').waitFor();
 }
 
@@ -431,6 +431,6 @@ async function fitsNarrowScreens(page: Page): Promise<void> {
     const width = await page.locator('html').evaluate((root) => root.scrollWidth);
     assert.ok(width <= 380, `${place} is ${width} pixels wide`);
     if (pictures !== undefined) await page.waitForTimeout(500);
-    await picture(page, `narrow-${place.slice(0, 30).replaceAll('/', '-')}`);
+    await saveScreenshot(page, `narrow-${place.slice(0, 30).replaceAll('/', '-')}`);
   }
 }

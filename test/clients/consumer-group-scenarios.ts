@@ -6,9 +6,9 @@ import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/
 import { encodeConsumerProtocolAssignment } from '#engine/protocol/generated/consumer-protocol-assignment.js';
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
 import { Writer } from '#engine/protocol/writer.ts';
-import { commitOf, deletion, joining, type Listener, states } from '../support/apache/group-listener.ts';
+import { commitOf, deletion, joining, type RecordingClient, states } from '../support/apache/group-listener.ts';
 
-interface Beat {
+interface HeartbeatFields {
   readonly memberEpoch?: number;
   readonly instanceId?: string;
   readonly rackId?: string;
@@ -22,23 +22,23 @@ interface Beat {
 /** A member that chooses its id, and remembers its epoch. */
 export class Member {
   epoch = 0;
-  private readonly node: Listener;
+  private readonly node: RecordingClient;
   private readonly groupId: string;
   readonly id: string;
 
-  constructor(node: Listener, groupId: string, id: string) {
+  constructor(node: RecordingClient, groupId: string, id: string) {
     this.node = node;
     this.groupId = groupId;
     this.id = id;
   }
 
   /** Sends all fields, as members do when they join. */
-  async join(topics: readonly string[], more: Beat = {}): Promise<ConsumerGroupHeartbeatResponse> {
+  async join(topics: readonly string[], more: HeartbeatFields = {}): Promise<ConsumerGroupHeartbeatResponse> {
     const all = { memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: topics, topicPartitions: [] };
     return this.beat(`${this.id} joins`, { ...all, ...more });
   }
 
-  async beat(label: string, more: Beat = {}): Promise<ConsumerGroupHeartbeatResponse> {
+  async beat(label: string, more: HeartbeatFields = {}): Promise<ConsumerGroupHeartbeatResponse> {
     const message = { groupId: this.groupId, memberId: this.id, memberEpoch: this.epoch, ...more };
     const response = (await this.node.say(label, apiKey.ConsumerGroupHeartbeat, 1, message)) as unknown;
     const { errorCode, memberEpoch } = response as ConsumerGroupHeartbeatResponse;
@@ -59,10 +59,10 @@ export class Member {
   }
 }
 
-export const membersOf = (node: Listener, group: string) =>
+export const membersOf = (node: RecordingClient, group: string) =>
   ['one', 'two', 'three'].map((id) => new Member(node, group, id)) as [Member, Member, Member];
 
-export async function described(node: Listener, groupId: string): Promise<void> {
+export async function describeGroup(node: RecordingClient, groupId: string): Promise<void> {
   for (const version of [0, 1]) {
     await node.say(`${groupId} described by version ${version}`, apiKey.ConsumerGroupDescribe, version, {
       groupIds: [groupId],
@@ -76,14 +76,14 @@ const fetchOf = (groupId: string, more: object = {}): object => ({
 });
 
 /** One member joins, gets partitions, commits, is described, and leaves. */
-async function alone(node: Listener): Promise<void> {
+async function singleMember(node: RecordingClient): Promise<void> {
   const group = 'consumer alone';
   const one = new Member(node, group, 'one');
   await one.beat('a stranger beats', { memberEpoch: 5 });
   await one.beat('a stranger leaves', { memberEpoch: -1 });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.join(['a']);
-  await described(node, group);
+  await describeGroup(node, group);
   await states(node, group);
   await one.beat('beats');
   await one.beat('beats with a greater epoch', { memberEpoch: 99 });
@@ -97,28 +97,28 @@ async function alone(node: Listener): Promise<void> {
   await offsets(node, group, one);
   await one.beat('subscribes to more', { subscribedTopicNames: ['b', 'a', 'b', 'no such topic'] });
   await one.beat('beats after that');
-  await described(node, group);
+  await describeGroup(node, group);
   await one.beat('subscribes to less', { subscribedTopicNames: ['b'] });
   await one.owns('has given up a', { b: [0, 1, 2] });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.beat('subscribes to nothing', { subscribedTopicNames: [] });
   await one.owns('has nothing', {});
   await one.beat('chooses an assignor', { serverAssignor: 'range' });
   await one.beat('has another rack', { rackId: 'r' });
-  await described(node, group);
+  await describeGroup(node, group);
   await node.say('group deleted with a member', apiKey.DeleteGroups, 2, { groupsNames: [group] });
   await one.leave();
-  await described(node, group);
+  await describeGroup(node, group);
   await one.beat('beats after leaving');
   await node.say('list', apiKey.ListGroups, 5, {});
   await node.say('list consumers', apiKey.ListGroups, 5, { typesFilter: ['Consumer'], statesFilter: ['EMPTY'] });
   await node.say('group deleted', apiKey.DeleteGroups, 2, { groupsNames: [group] });
-  await described(node, group);
+  await describeGroup(node, group);
   await node.say('its offsets', apiKey.OffsetFetch, 9, fetchOf(group));
 }
 
 /** Commits and fetches offsets with member epochs. */
-async function offsets(node: Listener, group: string, { id: memberId, epoch }: Member): Promise<void> {
+async function offsets(node: RecordingClient, group: string, { id: memberId, epoch }: Member): Promise<void> {
   const commit = (label: string, version: number, more: object): Promise<unknown> =>
     node.say(label, apiKey.OffsetCommit, version, commitOf(group, more));
   await commit('commits', 9, { memberId, generationIdOrMemberEpoch: epoch });
@@ -137,48 +137,48 @@ async function offsets(node: Listener, group: string, { id: memberId, epoch }: M
 }
 
 /** A second member takes over partitions after the first has revoked them. */
-async function together(node: Listener): Promise<void> {
+async function severalMembers(node: RecordingClient): Promise<void> {
   const group = 'consumers together';
   const [one, two, three] = membersOf(node, group);
   await one.join(['a']);
   await two.join(['a']);
-  await described(node, group);
+  await describeGroup(node, group);
   await two.beat('two waits');
   await one.beat('one is told to give up');
   await one.beat('one has not given up');
-  await described(node, group);
+  await describeGroup(node, group);
   await two.beat('two still waits');
   await one.owns('one still has all', { a: [0, 1, 2] });
   await one.owns('one has given up', { a: [0, 1] });
   await two.beat('two gets partitions');
   await two.owns('two has them', { a: [2] });
   await one.beat('one goes on');
-  await described(node, group);
+  await describeGroup(node, group);
   await three.join(['a', 'b']);
   await one.beat('one after three');
   await one.owns('one has one', { a: [0] });
   await two.beat('two after three');
   await three.beat('three after that');
-  await described(node, group);
+  await describeGroup(node, group);
   await two.leave();
   await one.beat('one after two');
   await one.owns('one has what it had', { a: [0] });
   await three.beat('three after two');
   await one.beat('one after three');
-  await described(node, group);
+  await describeGroup(node, group);
   await one.beat('a member joins again', {
     memberEpoch: 0,
     rebalanceTimeoutMs: 1000,
     subscribedTopicNames: ['a'],
     topicPartitions: [],
   });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
   await three.leave();
 }
 
 /** Static members get their partitions back when they rejoin. */
-async function instances(node: Listener): Promise<void> {
+async function staticMembers(node: RecordingClient): Promise<void> {
   const group = 'consumer instances';
   const one = new Member(node, group, 'one');
   const again = new Member(node, group, 'one again');
@@ -189,22 +189,22 @@ async function instances(node: Listener): Promise<void> {
   await one.beat('beats with the instance', { instanceId: 'i' });
   await again.beat('another member with the instance', { instanceId: 'i', memberEpoch: one.epoch });
   await one.beat('goes away', { instanceId: 'i', memberEpoch: -2 });
-  await described(node, group);
+  await describeGroup(node, group);
   await again.join(['a'], { instanceId: 'i' });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.beat('its former self beats', { instanceId: 'i', memberEpoch: again.epoch });
   await one.beat('its former self leaves', { instanceId: 'i', memberEpoch: -1 });
   await again.beat('goes away again', { instanceId: 'i', memberEpoch: -2 });
   const changed = new Member(node, group, 'one changed');
   await changed.join(['b'], { instanceId: 'i', serverAssignor: 'range' });
-  await described(node, group);
+  await describeGroup(node, group);
   await changed.beat('an unknown instance leaves', { instanceId: 'j', memberEpoch: -1 });
   await changed.beat('leaves for good', { instanceId: 'i', memberEpoch: -1 });
-  await described(node, group);
+  await describeGroup(node, group);
 }
 
 /** Requests that are invalid regardless of the group's state. */
-async function faults(node: Listener): Promise<void> {
+async function invalidRequests(node: RecordingClient): Promise<void> {
   const good = {
     groupId: 'consumer faults',
     memberId: 'm',
@@ -235,7 +235,7 @@ async function faults(node: Listener): Promise<void> {
 }
 
 /** An offsets-only group and an empty group are converted to the consumer protocol. */
-async function successors(node: Listener): Promise<void> {
+async function successors(node: RecordingClient): Promise<void> {
   const group = 'consumer successor';
   await node.say('offsets of a tool', apiKey.OffsetCommit, 9, commitOf(group, {}));
   const one = new Member(node, group, 'one');
@@ -244,12 +244,12 @@ async function successors(node: Listener): Promise<void> {
   await one.leave();
   await node.say('offsets of a tool again', apiKey.OffsetCommit, 9, commitOf(group, {}));
   await one.join(['a']);
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
 }
 
 /** A member stops sending heartbeats. */
-async function silence(node: Listener): Promise<void> {
+async function memberTimeouts(node: RecordingClient): Promise<void> {
   const group = 'consumer silence';
   const [one, two] = ['a', 'b'].map((id) => new Member(node, group, id)) as [Member, Member];
   const configs = [
@@ -272,14 +272,14 @@ async function silence(node: Listener): Promise<void> {
 }
 
 /** Members of both protocols in one group, which changes its protocol twice. */
-async function mixed(node: Listener): Promise<void> {
+async function mixed(node: RecordingClient): Promise<void> {
   const group = 'consumers mixed';
   const classic = new ClassicMember(node, group);
   await classic.join('joins a classic group');
   await classic.sync('syncs', [{ memberId: classic.memberId, assignment: assignment('a', [0, 1, 2]) }]);
   const one = new Member(node, group, 'one');
   await one.join(['a']);
-  await described(node, group);
+  await describeGroup(node, group);
   await states(node, group);
   await node.say('list', apiKey.ListGroups, 5, { typesFilter: ['consumer'] });
   await classic.beat('the classic member beats');
@@ -293,22 +293,22 @@ async function mixed(node: Listener): Promise<void> {
   await classic.sync('and syncs once more');
   await one.beat('one gets partitions');
   await classic.beat('all is settled');
-  await described(node, group);
+  await describeGroup(node, group);
   const other = new ClassicMember(node, group);
   await other.join('another classic member joins');
   await other.sync('and gets its partitions');
   await other.beat('beats');
   await other.leave('and leaves');
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
   await states(node, group);
-  await described(node, group);
+  await describeGroup(node, group);
   await classic.beat('beats in a classic group');
   await classic.join('joins the classic group');
   await classic.sync('syncs there', [{ memberId: classic.memberId, assignment: assignment('a', [0]) }]);
   await classic.leave('leaves');
   await one.join(['a']);
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
   await classic.join('joins a group that consumers have left', '');
   await states(node, group);
@@ -319,10 +319,10 @@ async function mixed(node: Listener): Promise<void> {
 export class ClassicMember {
   memberId = '';
   private generationId = -1;
-  private readonly node: Listener;
+  private readonly node: RecordingClient;
   private readonly groupId: string;
 
-  constructor(node: Listener, groupId: string) {
+  constructor(node: RecordingClient, groupId: string) {
     this.node = node;
     this.groupId = groupId;
   }
@@ -372,12 +372,12 @@ export function assignment(topic: string, partitions: readonly number[]): Uint8A
   return writer.toBytes().slice();
 }
 
-export const consumerGroupScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
-  'a consumer alone': alone,
-  'consumers together': together,
-  'consumers with instance ids': instances,
-  'faults of consumers': faults,
+export const consumerGroupScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
+  'a consumer alone': singleMember,
+  'consumers together': severalMembers,
+  'consumers with instance ids': staticMembers,
+  'faults of consumers': invalidRequests,
   'groups that consumers take over': successors,
-  'a consumer of which nothing is heard': silence,
+  'a consumer of which nothing is heard': memberTimeouts,
   'members of both protocols': mixed,
 };

@@ -4,11 +4,11 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ConsumerGroupDescribeResponse } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
-import { commitOf, type Listener, states } from '../support/apache/group-listener.ts';
-import { assignment, ClassicMember, described, Member, membersOf } from './consumer-group-scenarios.ts';
+import { commitOf, type RecordingClient, states } from '../support/apache/group-listener.ts';
+import { assignment, ClassicMember, describeGroup, Member, membersOf } from './consumer-group-scenarios.ts';
 
 /** With a pause between assignments, a member that joins soon after another waits for its partitions. */
-async function pauses(node: Listener): Promise<void> {
+async function pauses(node: RecordingClient): Promise<void> {
   const group = 'consumer pauses';
   const [one, two, three] = membersOf(node, group);
   await node.say('a pause', apiKey.IncrementalAlterConfigs, 1, {
@@ -25,21 +25,21 @@ async function pauses(node: Listener): Promise<void> {
   await two.join(['a']);
   await three.join(['b']);
   await one.beat('one beats in between');
-  await described(node, group);
+  await describeGroup(node, group);
   // The compared responses come after the pause, however slow the nodes are.
   await delay(3100);
   await one.beat('one gives up');
   await one.owns('one has given up', { a: [0, 1] });
   await two.beat('two gets the rest');
   await three.beat('three gets b');
-  await described(node, group);
+  await describeGroup(node, group);
   await two.leave();
   await one.beat('one has to wait again');
   for (const member of [one, three]) await member.leave();
 }
 
 /** Waits for this group epoch, which is reached once the members' subscriptions have been resolved. */
-async function untilEpoch(node: Listener, groupId: string, epoch: number): Promise<void> {
+async function untilEpoch(node: RecordingClient, groupId: string, epoch: number): Promise<void> {
   for (;;) {
     const request = { groupIds: [groupId], includeAuthorizedOperations: false };
     const { groups } = (await node.ask(apiKey.ConsumerGroupDescribe, 1, request)) as ConsumerGroupDescribeResponse;
@@ -49,7 +49,7 @@ async function untilEpoch(node: Listener, groupId: string, epoch: number): Promi
 }
 
 /** Members subscribe by regular expressions, which the coordinator resolves. */
-async function patterns(node: Listener): Promise<void> {
+async function patterns(node: RecordingClient): Promise<void> {
   const group = 'consumer patterns';
   const [one, two] = membersOf(node, group);
   await one.beat('an invalid expression', {
@@ -61,19 +61,19 @@ async function patterns(node: Listener): Promise<void> {
   await one.join([], { subscribedTopicRegex: '[a]' });
   await untilEpoch(node, group, 2);
   await one.beat('one gets what matches');
-  await described(node, group);
+  await describeGroup(node, group);
   await two.join(['b'], { subscribedTopicRegex: '[a]' });
-  await described(node, group);
+  await describeGroup(node, group);
   await two.leave();
   await one.beat('one is alone');
   await one.beat('one has names instead', { subscribedTopicNames: ['b'], subscribedTopicRegex: '' });
   await one.owns('one has given up a', {});
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
 }
 
 /** Commits offsets in a transaction, with member epochs. */
-async function transactions(node: Listener): Promise<void> {
+async function transactions(node: RecordingClient): Promise<void> {
   const group = 'consumer transactions';
   const one = new Member(node, group, 'one');
   await one.join(['a']);
@@ -132,7 +132,7 @@ async function transactions(node: Listener): Promise<void> {
 }
 
 /** A static member rejoins with the other protocol, which converts the group. */
-async function changers(node: Listener): Promise<void> {
+async function changers(node: RecordingClient): Promise<void> {
   const group = 'consumer changers';
   const one = new Member(node, group, 'one');
   const classic = new ClassicMember(node, group);
@@ -141,15 +141,15 @@ async function changers(node: Listener): Promise<void> {
   await one.beat('goes away', { instanceId: 'i', memberEpoch: -2 });
   await classic.join('comes back with the classic protocol', '', 'i');
   await states(node, group);
-  await described(node, group);
+  await describeGroup(node, group);
   await classic.sync('gets its partitions', [{ memberId: classic.memberId, assignment: assignment('a', [0, 1, 2]) }]);
   const again = new Member(node, group, 'again');
   await again.join(['a'], { instanceId: 'i' });
-  await described(node, group);
+  await describeGroup(node, group);
   await again.beat('leaves', { instanceId: 'i', memberEpoch: -1 });
 }
 
-export const consumerScenarioScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const consumerScenarioScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
   'consumers with pauses between assignments': pauses,
   'consumers with regular expressions': patterns,
   'consumers in transactions': transactions,

@@ -17,7 +17,7 @@ import { runOurs } from '../support/apache/same-command.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { ConsumerMember } from '../support/clients/consumer-members.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { until } from '../support/nodes/until.ts';
 
 const support = join(import.meta.dirname, '../support');
@@ -54,7 +54,7 @@ async function produce(topic: string, prefix: string, count = 40): Promise<void>
 /** Collects the output lines of a consumer process that runs until it is stopped. */
 function linesOf(t: TestContext, command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
-  dieWithUs(child);
+  killOnExit(child);
   const lines: string[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
   const leave = (): void => void child.kill('SIGINT');

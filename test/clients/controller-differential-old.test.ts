@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type ControllerScenario, runScenario } from '../support/apache/controller-scenario.ts';
-import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
 import { controllerScenarios } from './controller-scenarios.ts';
 
 /** No session expires during a scenario. */
@@ -22,7 +22,7 @@ let node: ClusterNode | undefined;
 
 before(async () => {
   if (apacheKafkaClasspath() === null) return;
-  const places = await freePlaces(1);
+  const places = await freeNodePorts(1);
   node = new ClusterNode(places[0], places, { properties });
   await node.format(release);
   [apache] = await Promise.all([startApacheKafka({ properties, moreFormatFlags: release }), node.start()]);

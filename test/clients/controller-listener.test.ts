@@ -34,7 +34,7 @@ after(() => node[Symbol.asyncDispose]());
 
 const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
 
-async function ask<Res>(key: number, version: number, message: object): Promise<Res> {
+async function sendRequest<Res>(key: number, version: number, message: object): Promise<Res> {
   const client = await TestConnection.connect(node.controllerPort);
   try {
     return (await client.call(key, version, message)) as Res;
@@ -49,7 +49,7 @@ const named = apiTable
   .map(({ key, stableMinVersion, stableMaxVersion }) => [key, stableMinVersion, stableMaxVersion]);
 
 test("the controller listener advertises the same APIs and versions as Kafka's", async () => {
-  const { apiKeys, errorCode: code } = await ask<ApiVersionsResponse>(apiKey.ApiVersions, 4, software);
+  const { apiKeys, errorCode: code } = await sendRequest<ApiVersionsResponse>(apiKey.ApiVersions, 4, software);
   assert.equal(code, errorCode.NONE);
   assert.deepEqual(
     apiKeys.map(({ apiKey: key, minVersion, maxVersion }) => [key, minVersion, maxVersion]),
@@ -67,24 +67,24 @@ test('a version of ApiVersions that is too new gets a response in version 0', as
 });
 
 test('controllers are listed only when controller endpoints are requested', async () => {
-  const told = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
+  const told = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
   assert.equal(told.errorCode, errorCode.NONE);
   assert.equal(told.controllerId, 1);
   assert.deepEqual(
     told.brokers.map(({ brokerId, port }) => [brokerId, port]),
     [[1, node.controllerPort]],
   );
-  const brokers = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 1 });
+  const brokers = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 1 });
   assert.equal(brokers.errorCode, errorCode.MISMATCHED_ENDPOINT_TYPE);
-  const old = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 0, {});
+  const old = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 0, {});
   assert.equal(old.errorCode, errorCode.INVALID_REQUEST);
-  const other = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 1, { endpointType: 9 });
+  const other = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 1, { endpointType: 9 });
   assert.equal(other.errorCode, errorCode.UNSUPPORTED_ENDPOINT_TYPE);
 });
 
 test('a topic created through the controller listener is served by the broker listener', async () => {
   const topics = [{ name: 'by-the-controller', numPartitions: 3, replicationFactor: 1 }];
-  const created = await ask<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
+  const created = await sendRequest<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
   assert.deepEqual(
     created.topics.map(({ name, errorCode: code, numPartitions }) => [name, code, numPartitions]),
     [['by-the-controller', errorCode.NONE, 3]],
@@ -113,13 +113,13 @@ test('the controller listener closes the connection on an unknown API, an unknow
     const client = await TestConnection.connect(node.controllerPort);
     await assert.rejects(client.exchange(key, version, body), wasClosed, what);
   }
-  assert.equal((await ask<ApiVersionsResponse>(apiKey.ApiVersions, 4, software)).errorCode, errorCode.NONE);
+  assert.equal((await sendRequest<ApiVersionsResponse>(apiKey.ApiVersions, 4, software)).errorCode, errorCode.NONE);
 });
 
 /** Registers a broker that the test simulates, and returns its epoch. */
 async function registerBroker(brokerId: number, clusterId: string): Promise<bigint> {
   const directoryId = 'c3RyYW5nZXItZGlyLTAwMQ';
-  const response = await ask<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
+  const response = await sendRequest<BrokerRegistrationResponse>(apiKey.BrokerRegistration, 4, {
     brokerId,
     clusterId,
     incarnationId: directoryId,
@@ -133,8 +133,8 @@ async function registerBroker(brokerId: number, clusterId: string): Promise<bigi
 
 test("every API of the controller's listener responds to requests with empty arrays at each level", async () => {
   const topics = [{ name: 'sparse', numPartitions: 1, replicationFactor: 1 }];
-  const created = await ask<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
-  const { clusterId } = await ask<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
+  const created = await sendRequest<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
+  const { clusterId } = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });
   // Handlers validate these fields before they read the arrays.
   const usual = {
     clusterId,

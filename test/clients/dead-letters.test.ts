@@ -16,7 +16,7 @@ import { resourceType } from '../../client/describe-configs.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '../../client/share-groups.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { admin, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
@@ -49,7 +49,7 @@ for (const [name, user] of Object.entries(users)) {
 }
 
 const millrace = (line: string, status = 0, user = 'admin'): Promise<string> =>
-  new MillraceHere(node.bootstrap).run(`${line} --command-config ${join(home, user)}`, status);
+  new InProcessCli(node.bootstrap).run(`${line} --command-config ${join(home, user)}`, status);
 const rowsOf = async (line: string) => JSON.parse(await millrace(`${line} --format json`));
 const recordsIn = (topic: string) => Array.fromAsync(readStored(client, { topic, partition: 0 }));
 const valuesIn = async (topic: string) => (await recordsIn(topic)).map(({ value }) => String(Buffer.from(value!)));
@@ -98,7 +98,11 @@ interface Claim {
 }
 
 /** Produces a dead letter with the headers that a broker would write. */
-function writeLetter(to: string, { topic, group, offset = 0, retryPlace }: Claim, value: string | Uint8Array | null) {
+function writeDeadLetter(
+  to: string,
+  { topic, group, offset = 0, retryPlace }: Claim,
+  value: string | Uint8Array | null,
+) {
   const headers = Object.entries({ topic, partition: 0, offset, group }).map(([name, text]) => {
     return { key: `__dlq.errors.${name}`, value: String(text) };
   });
@@ -181,8 +185,8 @@ async function writeOldNote(name: string): Promise<void> {
 test("an older release's replay note covers only the replayed dead letter, not others for the same offset", async () => {
   await createQueue('noted');
   await reject('noted', 'replayed');
-  await writeLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'hidden');
-  await writeLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'replayed');
+  await writeDeadLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'hidden');
+  await writeDeadLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'replayed');
   await writeOldNote('noted');
   await recreate('noted');
   await reject('noted', 'later');
@@ -207,7 +211,7 @@ test('replay notes still apply to a dead-letter topic restored with a new ID, bu
     assert.ok(keys.includes(await oldNoteKey(name)), 'an older release finds its note');
     const [letter] = await recordsIn(`dlq.${name}`);
     await recreate(`dlq.${name}`, takesLetters);
-    await writeLetter(`dlq.${name}`, { topic: name, group: name }, 'sent');
+    await writeDeadLetter(`dlq.${name}`, { topic: name, group: name }, 'sent');
     assert.deepEqual(await replayedIn(`dlq.${name}`), [false]);
     // As a restore does, this keeps the offset and the timestamp.
     await recreate(`dlq.${name}`, takesLetters);
@@ -248,7 +252,7 @@ test('a replay rejects and names the targets of forged dead letters, and sends t
     [{ topic: 'payments', group: 'g'.repeat(40_000) }, /names no share group/],
     [{ ...own, topic: 't'.repeat(40_000) }, /not a valid topic name/],
   ];
-  for (const [claim] of forged) await writeLetter('dlq.team', claim, 'forged');
+  for (const [claim] of forged) await writeDeadLetter('dlq.team', claim, 'forged');
   await reject('team', 'genuine');
 
   assert.match(await millrace('dlq list dlq.team --limit 1'), /team 0:0 +payments \(refused\)/);
@@ -267,7 +271,7 @@ test('a replay rejects and names the targets of forged dead letters, and sends t
   assert.match(await millrace('dlq replay dlq.team 0:2 --to _schemas', 1), /_schemas is an internal topic/);
   assert.match(await millrace('dlq purge _millrace_replays --all', 1), /is an internal topic/);
   assert.match(await millrace('dlq purge team --all', 1), /nothing was deleted: team has ordinary records/);
-  const { offset } = await writeLetter('dlq.team', { ...own, topic: 'payments' }, null);
+  const { offset } = await writeDeadLetter('dlq.team', { ...own, topic: 'payments' }, null);
   assert.match(await millrace(`dlq replay dlq.team 0:${offset} --to team`, 1), /has not read payments/);
   await millrace('dlq replay dlq.team 0:0 --to team');
   assert.deepEqual(await valuesIn('team'), ['genuine', 'genuine', 'forged']);
@@ -277,7 +281,8 @@ test('a user with only Read on a topic cannot write to it through a replay', asy
   await createQueue('prices');
   await createAcls(client, [rule('Read', 'prices'), rule('Write', 'dlq.prices')]);
   await reject('prices', 'genuine');
-  for (const offset of [0, 99]) await writeLetter('dlq.prices', { topic: 'prices', group: 'prices', offset }, 'forged');
+  for (const offset of [0, 99])
+    await writeDeadLetter('dlq.prices', { topic: 'prices', group: 'prices', offset }, 'forged');
   const printed = await millrace('dlq replay dlq.prices --all', 1);
   assert.match(printed, /User:alice may write to dlq\.prices but not to prices.*--to prices\): 0:1 0:2\n/);
   assert.deepEqual(await valuesIn('prices'), ['genuine', 'genuine']);
@@ -304,7 +309,7 @@ test('a dead letter that its target rejects is reported, and the others are sent
   const large = 'x'.repeat(1_500_000);
   const values = ['first', randomBytes(30_000), 'second', large, 'deleted', 'last'];
   for (const [offset, value] of values.entries()) {
-    await writeLetter('dlq.sizes', { topic: value === 'deleted' ? value : 'sizes', group: 'sizes', offset }, value);
+    await writeDeadLetter('dlq.sizes', { topic: value === 'deleted' ? value : 'sizes', group: 'sizes', offset }, value);
   }
   const printed = await millrace('dlq replay dlq.sizes --all', 1);
   assert.match(printed, /MESSAGE_TOO_LARGE.*: 0:1\n/);
@@ -326,7 +331,7 @@ test('a user without Write on one target replays the other dead letters, and see
     await create(name, { 'millrace.retry.pauses.ms': '1', [nameKey]: 'dlq.shared' });
   }
   for (const name of ['theirs.retry', 'mine.retry']) {
-    await writeLetter('dlq.shared', { topic: 'orders', group: 'billing', retryPlace: `${name}/0/0` }, name);
+    await writeDeadLetter('dlq.shared', { topic: 'orders', group: 'billing', retryPlace: `${name}/0/0` }, name);
   }
   await create('opaque');
   await createAcls(client, [

@@ -56,7 +56,7 @@ async function valuesIn(topic: string, partition = 0): Promise<(string | null)[]
 }
 
 /** Produces a dead letter in the format of a share group. */
-function sendLetter(topic: string, source: string, offset: number, value: string | null, group = 'workers') {
+function sendDeadLetter(topic: string, source: string, offset: number, value: string | null, group = 'workers') {
   const said = { topic: source, partition: 0, offset, group, 'delivery.count': 5, message: `bad\u001b[2J ${offset}` };
   const headers = Object.entries(said).map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: String(text) }));
   return producer.send({ topic, partition: 0, value, headers });
@@ -73,12 +73,12 @@ test('share group dead letters are listed, shown, replayed once and purged, with
     await alterConfigs(client, { type: resourceType.group, name }, { set });
     await setShareGroupOffsets(client, name, [{ topic: 'jobs', partition: 0, offset: 4 }]);
   }
-  await sendLetter('dlq.jobs', 'jobs', 0, 'a');
-  await sendLetter('dlq.jobs', 'jobs', 1, null);
-  await sendLetter('dlq.jobs', 'jobs', 2, null);
+  await sendDeadLetter('dlq.jobs', 'jobs', 0, 'a');
+  await sendDeadLetter('dlq.jobs', 'jobs', 1, null);
+  await sendDeadLetter('dlq.jobs', 'jobs', 2, null);
   // Simulate a dead letter that the broker wrote twice.
-  await sendLetter('dlq.jobs', 'jobs', 2, null);
-  await sendLetter('dlq.jobs', 'jobs', 3, 'd', 'others');
+  await sendDeadLetter('dlq.jobs', 'jobs', 2, null);
+  await sendDeadLetter('dlq.jobs', 'jobs', 3, 'd', 'others');
   await client.admin.deleteRecords([{ topic: 'jobs', partition: 0, offset: 2 }]);
 
   assert.deepEqual(await rowsOf('list'), [{ topic: 'dlq.jobs', count: 5 }]);
@@ -114,7 +114,7 @@ test('concurrent replays send each dead letter once', async () => {
   await client.admin.createTopic({ name: 'many', partitions: 1 });
   await client.admin.createTopic({ name: 'dlq.many', partitions: 1, configs: takesLetters });
   const values = Array.from({ length: 600 }, (_, index) => `v${index}`);
-  await Promise.all(values.map((value, index) => sendLetter('dlq.many', 'deleted', index, value)));
+  await Promise.all(values.map((value, index) => sendDeadLetter('dlq.many', 'deleted', index, value)));
   const replay = () => replayDeadLetters(client, 'dlq.many', { to: 'many' });
   const first = Promise.allSettled([replay()]);
   await until(async () => (await client.admin.offsets([{ topic: 'many', partition: 0, at: 'latest' }]))[0]!.offset > 0);

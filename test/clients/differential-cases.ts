@@ -19,7 +19,7 @@ function versions(label: string, key: number, from: number, to: number, message:
   });
 }
 
-function one(label: string, key: number, version: number, message: object): DifferentialCase {
+function singleCase(label: string, key: number, version: number, message: object): DifferentialCase {
   return { label, key, version, message };
 }
 
@@ -30,7 +30,7 @@ const at = (partitionIndex: number, timestamp: bigint, currentLeaderEpoch = -1) 
 });
 
 function listOffsets(label: string, topics: object[], more: object = {}): DifferentialCase {
-  return one(`ListOffsets: ${label}`, apiKey.ListOffsets, 11, { ...consumer, topics, timeoutMs: 1000, ...more });
+  return singleCase(`ListOffsets: ${label}`, apiKey.ListOffsets, 11, { ...consumer, topics, timeoutMs: 1000, ...more });
 }
 
 const listOffsetsCases = [
@@ -91,19 +91,31 @@ const metadataNames = [
   { name: 'a' },
   { name: '.' },
 ];
-const quiet = (version: number) => (version >= 4 ? { allowAutoTopicCreation: false } : {});
+const withoutAutoCreation = (version: number) => (version >= 4 ? { allowAutoTopicCreation: false } : {});
 const metadataCases = [
-  ...versions('Metadata of a', apiKey.Metadata, 0, 13, (version) => ({ topics: [{ name: 'a' }], ...quiet(version) })),
-  ...versions('Metadata of names', apiKey.Metadata, 4, 13, (version) => ({ topics: metadataNames, ...quiet(version) })),
-  ...versions('Metadata of nothing', apiKey.Metadata, 0, 13, (version) => ({ topics: [], ...quiet(version) })),
-  ...versions('Metadata of all', apiKey.Metadata, 1, 13, (version) => ({ topics: null, ...quiet(version) })),
+  ...versions('Metadata of a', apiKey.Metadata, 0, 13, (version) => ({
+    topics: [{ name: 'a' }],
+    ...withoutAutoCreation(version),
+  })),
+  ...versions('Metadata of names', apiKey.Metadata, 4, 13, (version) => ({
+    topics: metadataNames,
+    ...withoutAutoCreation(version),
+  })),
+  ...versions('Metadata of nothing', apiKey.Metadata, 0, 13, (version) => ({
+    topics: [],
+    ...withoutAutoCreation(version),
+  })),
+  ...versions('Metadata of all', apiKey.Metadata, 1, 13, (version) => ({
+    topics: null,
+    ...withoutAutoCreation(version),
+  })),
   ...versions('Metadata by id', apiKey.Metadata, 10, 13, (version) => ({
     topics: [{ name: null, topicId: 'a' }, { name: null, topicId: unknownId }, { name: 'b' }],
-    ...quiet(version),
+    ...withoutAutoCreation(version),
   })),
-  one('Metadata of internal topics', apiKey.Metadata, 12, {
+  singleCase('Metadata of internal topics', apiKey.Metadata, 12, {
     topics: [{ name: '__transaction_state' }, { name: '__cluster_metadata' }, { name: '__share_group_state' }],
-    ...quiet(12),
+    ...withoutAutoCreation(12),
   }),
   ...versions('Metadata with operations', apiKey.Metadata, 8, 10, () => ({
     topics: [{ name: 'a' }],
@@ -115,13 +127,13 @@ const metadataCases = [
 const clusterCases = [
   ...versions('DescribeCluster', apiKey.DescribeCluster, 0, 2, () => ({ includeClusterAuthorizedOperations: true })),
   ...[0, 1, 2, 7].map((endpointType) =>
-    one(`DescribeCluster of endpoint type ${endpointType}`, apiKey.DescribeCluster, 2, { endpointType }),
+    singleCase(`DescribeCluster of endpoint type ${endpointType}`, apiKey.DescribeCluster, 2, { endpointType }),
   ),
-  one('DescribeCluster with fenced brokers', apiKey.DescribeCluster, 2, { includeFencedBrokers: true }),
+  singleCase('DescribeCluster with fenced brokers', apiKey.DescribeCluster, 2, { includeFencedBrokers: true }),
 ];
 
 const page = (label: string, names: string[], limit: number, cursor: [string, number] | null = null) =>
-  one(`DescribeTopicPartitions: ${label}`, apiKey.DescribeTopicPartitions, 0, {
+  singleCase(`DescribeTopicPartitions: ${label}`, apiKey.DescribeTopicPartitions, 0, {
     topics: names.map((name) => ({ name })),
     responsePartitionLimit: limit,
     cursor: cursor === null ? null : { topicName: cursor[0], partitionIndex: cursor[1] },
@@ -157,16 +169,16 @@ const configCases = [
   ...['g', ''].flatMap((name) => config(`group "${name}"`, 32, name)),
   ...['m', ''].flatMap((name) => config(`client metrics "${name}"`, 16, name)),
   ...[0, 1, 3, 64, -1].flatMap((type) => config(`resources of type ${type}`, type, 'a')),
-  one('ListConfigResources, version 0', apiKey.ListConfigResources, 0, {}),
+  singleCase('ListConfigResources, version 0', apiKey.ListConfigResources, 0, {}),
   ...[[], [0], [2], [4], [8], [16], [32], [99], [2, 4, 2]].map((resourceTypes) =>
-    one(`ListConfigResources of ${resourceTypes}`, apiKey.ListConfigResources, 1, { resourceTypes }),
+    singleCase(`ListConfigResources of ${resourceTypes}`, apiKey.ListConfigResources, 1, { resourceTypes }),
   ),
 ];
 
 const logDirectoryCases = [
   ...versions('DescribeLogDirs of all', apiKey.DescribeLogDirs, 1, 5, () => ({ topics: null })),
-  one('DescribeLogDirs of nothing', apiKey.DescribeLogDirs, 5, { topics: [] }),
-  one('DescribeLogDirs of some', apiKey.DescribeLogDirs, 5, {
+  singleCase('DescribeLogDirs of nothing', apiKey.DescribeLogDirs, 5, { topics: [] }),
+  singleCase('DescribeLogDirs of some', apiKey.DescribeLogDirs, 5, {
     topics: [
       { topic: 'a', partitions: [0, 9] },
       { topic: 'nope', partitions: [0] },
@@ -176,7 +188,7 @@ const logDirectoryCases = [
 ];
 
 const producerCases = [
-  one('DescribeProducers', apiKey.DescribeProducers, 0, {
+  singleCase('DescribeProducers', apiKey.DescribeProducers, 0, {
     topics: [
       { name: 'a', partitionIndexes: [0, 0, 9] },
       { name: 'nope', partitionIndexes: [0] },
@@ -189,14 +201,14 @@ const producerCases = [
   ...Object.entries({ '': [-1, 0, 1000, 900_000, 900_001], x: [-1, 0, 900_001] }).flatMap(
     ([transactionalId, timesMs]) =>
       timesMs.map((transactionTimeoutMs) =>
-        one(`InitProducerId of "${transactionalId}" for ${transactionTimeoutMs} ms`, apiKey.InitProducerId, 5, {
+        singleCase(`InitProducerId of "${transactionalId}" for ${transactionTimeoutMs} ms`, apiKey.InitProducerId, 5, {
           transactionalId,
           transactionTimeoutMs,
         }),
       ),
   ),
   ...[{ producerId: 5n }, { producerEpoch: 2 }].map((half) =>
-    one(`InitProducerId with half an identity (${Object.keys(half)})`, apiKey.InitProducerId, 5, {
+    singleCase(`InitProducerId with half an identity (${Object.keys(half)})`, apiKey.InitProducerId, 5, {
       transactionalId: null,
       transactionTimeoutMs: 0,
       ...half,
@@ -204,51 +216,59 @@ const producerCases = [
   ),
 ];
 
-const asked = (partition: number, fetchOffset: bigint, more: object = {}) => ({
+const fetchPartition = (partition: number, fetchOffset: bigint, more: object = {}) => ({
   partition,
   fetchOffset,
   partitionMaxBytes: 100_000,
   ...more,
 });
 const fetch = (label: string, version: number, topics: object[], more: object = {}) =>
-  one(`Fetch: ${label}`, apiKey.Fetch, version, { maxWaitMs: 0, minBytes: 0, maxBytes: 1_000_000, topics, ...more });
+  singleCase(`Fetch: ${label}`, apiKey.Fetch, version, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: 1_000_000,
+    topics,
+    ...more,
+  });
 const fetchCases = [
   ...versions('Fetch by name', apiKey.Fetch, 4, 12, () => ({
     maxWaitMs: 0,
     minBytes: 0,
     maxBytes: 1_000_000,
-    topics: [{ topic: 'a', partitions: [asked(0, 0n), asked(1, 0n)] }],
+    topics: [{ topic: 'a', partitions: [fetchPartition(0, 0n), fetchPartition(1, 0n)] }],
   })),
   ...versions('Fetch by id', apiKey.Fetch, 13, 18, () => ({
     maxWaitMs: 0,
     minBytes: 0,
     maxBytes: 1_000_000,
-    topics: [{ topicId: 'a', partitions: [asked(0, 4n), asked(2, 0n)] }],
+    topics: [{ topicId: 'a', partitions: [fetchPartition(0, 4n), fetchPartition(2, 0n)] }],
   })),
   fetch('unknown and out of range', 12, [
-    { topic: 'nope', partitions: [asked(0, 0n)] },
-    { topic: 'a', partitions: [asked(9, 0n), asked(0, 500n), asked(1, -1n)] },
+    { topic: 'nope', partitions: [fetchPartition(0, 0n)] },
+    { topic: 'a', partitions: [fetchPartition(9, 0n), fetchPartition(0, 500n), fetchPartition(1, -1n)] },
   ]),
-  fetch('unknown id', 13, [{ topicId: unknownId, partitions: [asked(0, 0n)] }]),
+  fetch('unknown id', 13, [{ topicId: unknownId, partitions: [fetchPartition(0, 0n)] }]),
   fetch('epochs', 12, [
     {
       topic: 'a',
       partitions: [
-        asked(0, 0n, { currentLeaderEpoch: 5 }),
-        asked(1, 0n, { lastFetchedEpoch: 3 }),
-        asked(2, 0n, { currentLeaderEpoch: 0, lastFetchedEpoch: 0 }),
+        fetchPartition(0, 0n, { currentLeaderEpoch: 5 }),
+        fetchPartition(1, 0n, { lastFetchedEpoch: 3 }),
+        fetchPartition(2, 0n, { currentLeaderEpoch: 0, lastFetchedEpoch: 0 }),
       ],
     },
   ]),
-  fetch('twice', 12, [{ topic: 'a', partitions: [asked(2, 0n), asked(2, 0n)] }]),
-  fetch('committed', 12, [{ topic: 'a', partitions: [asked(0, 0n)] }], { isolationLevel: 1 }),
+  fetch('twice', 12, [{ topic: 'a', partitions: [fetchPartition(2, 0n), fetchPartition(2, 0n)] }]),
+  fetch('committed', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n)] }], { isolationLevel: 1 }),
   fetch('of an empty session', 12, [], { sessionEpoch: 0 }),
   fetch('of an unknown session', 12, [], { sessionId: 5, sessionEpoch: 1 }),
   fetch('of an unknown session, final', 12, [], { sessionId: 5, sessionEpoch: -1 }),
   fetch('of session 0', 12, [], { sessionId: 0, sessionEpoch: 3 }),
-  fetch('by a replica', 12, [{ topic: 'a', partitions: [asked(0, 0n)] }], { replicaId: 5 }),
-  fetch('of few bytes', 12, [{ topic: 'a', partitions: [asked(0, 0n, { partitionMaxBytes: 1 })] }], { maxBytes: 1 }),
-  fetch('with negative limits', 12, [{ topic: 'a', partitions: [asked(2, 0n)] }], {
+  fetch('by a replica', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n)] }], { replicaId: 5 }),
+  fetch('of few bytes', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n, { partitionMaxBytes: 1 })] }], {
+    maxBytes: 1,
+  }),
+  fetch('with negative limits', 12, [{ topic: 'a', partitions: [fetchPartition(2, 0n)] }], {
     maxBytes: -1,
     minBytes: -1,
     maxWaitMs: -1,
@@ -256,7 +276,7 @@ const fetchCases = [
 ];
 
 const produce = (label: string, version: number, topic: object, records: Uint8Array | null, more: object = {}) =>
-  one(`Produce: ${label}`, apiKey.Produce, version, {
+  singleCase(`Produce: ${label}`, apiKey.Produce, version, {
     acks: -1,
     timeoutMs: 5000,
     topicData: [{ ...topic, partitionData: [{ index: 0, records }] }],
@@ -281,7 +301,7 @@ const produceCases = [
   produce('no key where records are compacted', 9, { name: 'b' }, oneRecord),
   produce('two batches', 9, { name: 'a' }, Buffer.concat([oneRecord, oneRecord])),
   produce('no records', 9, { name: 'a' }, new Uint8Array(0)),
-  one('Produce: unknown partition', apiKey.Produce, 9, {
+  singleCase('Produce: unknown partition', apiKey.Produce, 9, {
     acks: -1,
     timeoutMs: 5000,
     topicData: [
@@ -294,12 +314,12 @@ const produceCases = [
       },
     ],
   }),
-  one('Produce: nothing', apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [] }),
+  singleCase('Produce: nothing', apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [] }),
   listOffsets('after producing', [{ name: 'a', partitions: [at(0, -1n), at(0, 2_000n)] }]),
 ];
 
 const deletion = (label: string, topics: object[]) =>
-  one(`DeleteRecords: ${label}`, apiKey.DeleteRecords, 2, { topics, timeoutMs: 5000 });
+  singleCase(`DeleteRecords: ${label}`, apiKey.DeleteRecords, 2, { topics, timeoutMs: 5000 });
 const deleteCases = [
   deletion('unknown, compacted, out of range', [
     {
@@ -328,7 +348,7 @@ const deleteCases = [
   ),
   deletion('below the start', [{ name: 'a', partitions: [{ partitionIndex: 0, offset: 1n }] }]),
   listOffsets('after a deletion', [{ name: 'a', partitions: [at(0, -2n), at(1, -2n)] }]),
-  fetch('below the start', 12, [{ topic: 'a', partitions: [asked(0, 1n)] }]),
+  fetch('below the start', 12, [{ topic: 'a', partitions: [fetchPartition(0, 1n)] }]),
   deletion('all', [{ name: 'a', partitions: [{ partitionIndex: 0, offset: -1n }] }]),
   listOffsets('after all was deleted', [{ name: 'a', partitions: [at(0, -2n), at(1, -1n), at(2, -3n)] }]),
 ];

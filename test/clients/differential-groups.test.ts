@@ -14,7 +14,7 @@ import type { CreateTopicsResponse } from '#engine/protocol/generated/create-top
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { useBothBrokers } from '../support/apache/both-brokers.ts';
-import { awaitCoordinator, Listener, type Told } from '../support/apache/group-listener.ts';
+import { awaitCoordinator, RecordingClient, type TranscriptEntry } from '../support/apache/group-listener.ts';
 import { comesBefore } from '../support/apache/java-order.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { byLength } from '../support/nodes/run-length.ts';
@@ -24,12 +24,12 @@ import { groupScenarios } from './group-scenarios.ts';
 import { handOverScenarios } from './hand-over-scenarios.ts';
 import { RandomScenario } from './random-consumers.ts';
 import {
+  BrokerPair,
   errors,
   randomTopology,
   recordsOfScenarios,
   StreamsScenario,
   streamsProperties,
-  Twins,
 } from './streams-scenarios.ts';
 
 const rack = 'r1';
@@ -65,7 +65,7 @@ async function populate(port: number): Promise<Map<string, string>> {
   const ids = await createOrderedTopics(client);
   while (!(await haveLeaders(client, ids))) await delay(50);
   client.close();
-  const listener = new Listener(port, ids);
+  const listener = new RecordingClient(port, ids);
   await awaitCoordinator(listener);
   listener.close();
   return ids;
@@ -92,12 +92,12 @@ async function haveLeaders(client: TestConnection, ids: ReadonlyMap<string, stri
   );
 }
 
-async function tell(
-  scenario: (node: Listener) => Promise<void>,
+async function runScenario(
+  scenario: (node: RecordingClient) => Promise<void>,
   port: number,
   ids: ReadonlyMap<string, string>,
-): Promise<readonly Told[]> {
-  const listener = new Listener(port, ids);
+): Promise<readonly TranscriptEntry[]> {
+  const listener = new RecordingClient(port, ids);
   try {
     await scenario(listener);
   } finally {
@@ -111,8 +111,8 @@ for (const [name, scenario] of Object.entries(scenarios)) {
   test(`${name}: every response matches Apache Kafka's`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
-    const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
-    const told = await tell(scenario, both.ours.port, both.ours.topicIds);
+    const theirs = await runScenario(scenario, both.theirs.port, both.theirs.topicIds);
+    const told = await runScenario(scenario, both.ours.port, both.ours.topicIds);
     for (const [index, [label, response]] of theirs.entries()) assert.deepEqual(told[index], [label, response]);
     assert.equal(told.length, theirs.length);
   });
@@ -123,9 +123,9 @@ test(`random consumer scenarios, MILLRACE_SEED=${randomSeed}: every response mat
   const both = brokersFor(t);
   if (both === null) return;
   for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
-    const scenario = (node: Listener): Promise<void> => new RandomScenario(node, seed).run(60);
-    const theirs = await tell(scenario, both.theirs.port, both.theirs.topicIds);
-    const told = await tell(scenario, both.ours.port, both.ours.topicIds);
+    const scenario = (node: RecordingClient): Promise<void> => new RandomScenario(node, seed).run(60);
+    const theirs = await runScenario(scenario, both.theirs.port, both.theirs.topicIds);
+    const told = await runScenario(scenario, both.ours.port, both.ours.topicIds);
     for (const [index, [label, response]] of theirs.entries()) {
       assert.deepEqual(told[index], [label, response], `seed ${seed}`);
     }
@@ -147,7 +147,7 @@ async function dump(tools: ApacheTools, directory: string, ids: ReadonlyMap<stri
     .replaceAll(/"version":\d+,"timestamp"/g, '"version":1,"timestamp"')
     .replaceAll(/position: \d+|crc: \d+/g, '');
   const lines = plain.split('\n').filter((line) => line.startsWith('baseOffset') || line.startsWith('|'));
-  return inOneOrder(lines.map(withSortedLists));
+  return inCanonicalOrder(lines.map(withSortedLists));
 }
 
 /** Returns the names of the topics that yield this hash, assuming a single broker with a rack. */
@@ -172,7 +172,7 @@ function withSortedLists(line: string): string {
 }
 
 /** Sorts the records of different members within each batch. */
-function inOneOrder(lines: readonly string[]): string[] {
+function inCanonicalOrder(lines: readonly string[]): string[] {
   const batches: string[][] = [];
   for (const line of lines) {
     if (line.startsWith('baseOffset')) batches.push([line]);
@@ -197,7 +197,10 @@ test('the offsets topic holds the records that Apache Kafka writes for the same 
 test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records match Apache Kafka's`, async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
-  const twins = new Twins(await TestConnection.connect(both.theirs.port), await TestConnection.connect(both.ours.port));
+  const twins = new BrokerPair(
+    await TestConnection.connect(both.theirs.port),
+    await TestConnection.connect(both.ours.port),
+  );
   t.after(() => twins.connections.map((connection) => connection.close()));
   const seeds = Array.from({ length: byLength(4, 150) }, (_, index) => randomSeed + index);
   await twins.prepare(seeds);

@@ -39,11 +39,11 @@ for (const [release, level] of [
   ['previous', '4.3-IV0'],
 ] as const) {
   test(`Millrace serves an Apache Kafka directory at ${level} and keeps its level, and Apache Kafka serves ours`, async (t) => {
-    if (requireApacheKafka(t, release)) await changeHands(t, release, level);
+    if (requireApacheKafka(t, release)) await exchangeDirectory(t, release, level);
   });
 }
 
-async function changeHands(t: TestContext, release: KafkaRelease, level: string): Promise<void> {
+async function exchangeDirectory(t: TestContext, release: KafkaRelease, level: string): Promise<void> {
   const logDirectory = join(tempDirFor(t), 'data');
   const apache = await startApacheKafka({ release, logDirectory });
   t.after(() => apache.kill());

@@ -5,7 +5,7 @@ import { features, latestMetadataVersion, metadataVersions } from '#engine/proto
 import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type ControllerScenario, runScenario } from '../support/apache/controller-scenario.ts';
-import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
 
 /** No session expires during a scenario. */
 const properties = { 'broker.session.timeout.ms': '600000' };
@@ -20,7 +20,7 @@ let node: ClusterNode | undefined;
 
 before(async () => {
   if (apacheKafkaClasspath() === null) return;
-  const places = await freePlaces(2);
+  const places = await freeNodePorts(2);
   node = new ClusterNode(places[0], places.slice(0, 1), { properties });
   await node.format(oldest);
   const { port, controllerPort } = places[1]!;

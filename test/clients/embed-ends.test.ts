@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startBroker } from '../../embed/index.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { until } from '../support/nodes/until.ts';
 
 const script = join(import.meta.dirname, './embed-and-end.ts');
@@ -29,7 +29,7 @@ function homesOf(pid: number): string[] {
 
 async function started(way: string): Promise<{ child: ChildProcess; nodePid: number }> {
   const child = spawn(process.execPath, [script, way], { stdio: ['ignore', 'pipe', 'ignore'], detached: true });
-  dieWithUs(child);
+  killOnExit(child);
   const [line] = (await once(child.stdout!, 'data')) as [Buffer];
   const nodePid = Number(line.toString());
   assert.ok(nodePid > 0);

@@ -14,7 +14,7 @@ import { connect } from '../../client/client.ts';
 import { resourceType } from '../../client/describe-configs.ts';
 import { readStored } from '../../client/read-stored.ts';
 import { withRetries } from '../../client/with-retries.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { RawProducer } from '../support/clients/raw-producer.ts';
 import { eagerTier } from '../support/clients/tier-calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
@@ -45,7 +45,7 @@ const members = metricsPorts.map((port, at) => ({
   },
 }));
 const cluster = await TestCluster.start(members, { after });
-const millrace = new MillraceHere(cluster.bootstrap());
+const millrace = new InProcessCli(cluster.bootstrap());
 const client = await connect({ bootstrap: cluster.bootstrap() });
 after(() => client.close());
 

@@ -11,13 +11,13 @@ import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { batchOf } from '../support/clients/messages.ts';
 import {
   assertFirstSegments,
-  fillRiver,
-  namelessSegments,
+  fillLargeTopic,
   oneShard,
   readSlowly,
   river,
   riverPartitions,
   riverSegments,
+  unlinkedSegments,
 } from '../support/clients/slow-reader.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
@@ -55,16 +55,16 @@ test('a slow reader gets its whole response even if the segments are deleted mea
   const properties = { ...oneShard, 'log.retention.check.interval.ms': '200' };
   const node = await startMillrace({ properties }, t);
   await createTopic(node.port, river, riverPartitions, { configs: riverSegments });
-  const producer = await fillRiver(t, node.port);
+  const producer = await fillLargeTopic(t, node.port);
   const reader = await readSlowly(t, node.port);
   const partitions = Array.from({ length: riverPartitions }, (_, partitionIndex) => ({ partitionIndex, offset: -1n }));
   const request = { topics: [{ name: river, partitions }], timeoutMs: 30_000 };
   await producer.call(deleteRecords.key, deleteRecords.version, request);
   await until(() => !firstSegments(node).some((path) => existsSync(path)), 'the first segments are deleted');
   // The count is 0 if the directory stalled recently, because records are then read into memory.
-  t.diagnostic(`${namelessSegments(node.pid)} deleted files are held for the reader`);
+  t.diagnostic(`${unlinkedSegments(node.pid)} deleted files are held for the reader`);
   assertFirstSegments(await reader.read());
-  await until(() => namelessSegments(node.pid) === 0, 'no deleted file is held any more');
+  await until(() => unlinkedSegments(node.pid) === 0, 'no deleted file is held any more');
 });
 
 test('a slow reader gets the original records even if the segments are compacted meanwhile', onLinux, async (t) => {
@@ -73,7 +73,7 @@ test('a slow reader gets the original records even if the segments are compacted
   // Hold off compaction until the reader has sent its fetch.
   const configs = { ...riverSegments, 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '600000000' };
   await createTopic(node.port, river, riverPartitions, { configs: configs });
-  const producer = await fillRiver(t, node.port);
+  const producer = await fillLargeTopic(t, node.port);
   const reader = await readSlowly(t, node.port);
   const soon = { name: 'min.compaction.lag.ms', configOperation: 0, value: '0' };
   const resources = [{ resourceType: 2, resourceName: river, configs: [soon] }];
@@ -81,9 +81,9 @@ test('a slow reader gets the original records even if the segments are compacted
   // Each segment keeps its newest record of the key.
   const isCleaned = (path: string) => existsSync(path) && statSync(path).size < 1_000_000;
   await until(() => firstSegments(node).every(isCleaned), 'the first segments are cleaned');
-  t.diagnostic(`${namelessSegments(node.pid)} replaced files are held for the reader`);
+  t.diagnostic(`${unlinkedSegments(node.pid)} replaced files are held for the reader`);
   assertFirstSegments(await reader.read());
-  await until(() => namelessSegments(node.pid) === 0, 'no replaced file is held any more');
+  await until(() => unlinkedSegments(node.pid) === 0, 'no replaced file is held any more');
 });
 
 test('a slow reader gets its whole response even if the log directory fails meanwhile', onLinux, async (t) => {
@@ -92,7 +92,7 @@ test('a slow reader gets its whole response even if the log directory fails mean
   const properties = { ...oneShard, 'log.dirs': `${broken},${sound}`, 'metadata.log.dir': metadata! };
   const node = await startMillrace({ properties, program: faultyNode }, t);
   await createTopic(node.port, river, riverPartitions, { configs: riverSegments });
-  const producer = await fillRiver(t, node.port);
+  const producer = await fillLargeTopic(t, node.port);
   const reader = await readSlowly(t, node.port);
   setFault(broken!, 'write', true);
   const codes = new Set<number>();

@@ -10,7 +10,7 @@ import { freePort } from '../support/nodes/free-port.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { type OauthProvider, startOauthProvider } from '../support/nodes/oauth-provider.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { eventually, untilResponds } from '../support/nodes/until.ts';
 
 let node: Millrace;
@@ -18,7 +18,7 @@ let root: string;
 let encrypted: URL;
 let provider: OauthProvider;
 let endProvider = (): void => undefined;
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const audit = join(makeTempDir('millrace-audit-'), 'audit.log');
 
 before(async () => {
@@ -55,7 +55,12 @@ after(async () => {
   endProvider();
 });
 
-async function ask(who: string | null, path: string, method = 'GET', body?: unknown): Promise<[number, unknown]> {
+async function sendRequest(
+  who: string | null,
+  path: string,
+  method = 'GET',
+  body?: unknown,
+): Promise<[number, unknown]> {
   const headers: Record<string, string> = who === null ? {} : { Authorization: `Basic ${btoa(who)}` };
   const response = await fetch(`${root}${path}`, {
     method,
@@ -86,28 +91,34 @@ test('every route that reads or changes data rejects anonymous callers and wrong
   );
   assert.ok(routes.length > 100);
   for (const [method, path] of routes) {
-    const [status] = await ask(null, path.replaceAll(/[{}]/g, ''), method, method === 'GET' ? undefined : {});
+    const [status] = await sendRequest(null, path.replaceAll(/[{}]/g, ''), method, method === 'GET' ? undefined : {});
     const isPublic = publicRoutes.includes(path);
     assert.equal(status === 401, !isPublic, `${method} ${path} returns ${status}`);
   }
   for (const route of ['/subjects', '/topics', '/console/api/traffic']) {
     for (const who of [':', 'ada:', 'ada:wrong', 'nobody:a:b'])
-      assert.equal((await ask(who, route))[0], 401, `${route} ${who}`);
+      assert.equal((await sendRequest(who, route))[0], 401, `${route} ${who}`);
   }
   const response = await fetch(`${root}/subjects`);
   assert.match(response.headers.get('www-authenticate') ?? '', /^Basic/);
 });
 
 test('ACLs determine what a caller may do', async () => {
-  const [, clusters] = await ask('admin:all', '/v3/clusters');
+  const [, clusters] = await sendRequest('admin:all', '/v3/clusters');
   const cluster = `/v3/clusters/${(clusters as { data: { cluster_id: string }[] }).data[0]!.cluster_id}`;
-  assert.equal((await ask('admin:all', `${cluster}/topics`, 'POST', { topic_name: 'orders' }))[0], 201);
-  assert.deepEqual(await ask('ada:a:b', '/topics'), [200, []]);
-  assert.equal((await ask('ada:a:b', '/subjects/orders-value/versions', 'POST', { schema: '"string"' }))[0], 403);
-  assert.equal((await ask('admin:all', '/subjects/orders-value/versions', 'POST', { schema: '"string"' }))[0], 200);
-  assert.equal((await ask('ada:a:b', '/subjects'))[0], 403);
+  assert.equal((await sendRequest('admin:all', `${cluster}/topics`, 'POST', { topic_name: 'orders' }))[0], 201);
+  assert.deepEqual(await sendRequest('ada:a:b', '/topics'), [200, []]);
+  assert.equal(
+    (await sendRequest('ada:a:b', '/subjects/orders-value/versions', 'POST', { schema: '"string"' }))[0],
+    403,
+  );
+  assert.equal(
+    (await sendRequest('admin:all', '/subjects/orders-value/versions', 'POST', { schema: '"string"' }))[0],
+    200,
+  );
+  assert.equal((await sendRequest('ada:a:b', '/subjects'))[0], 403);
   const allow = (resource_name: string, operation: string) =>
-    ask('admin:all', `${cluster}/acls`, 'POST', {
+    sendRequest('admin:all', `${cluster}/acls`, 'POST', {
       resource_type: 'TOPIC',
       resource_name,
       principal: 'User:ada',
@@ -116,48 +127,51 @@ test('ACLs determine what a caller may do', async () => {
     });
   assert.equal((await allow('orders', 'READ'))[0], 201);
   assert.equal((await allow('_schemas', 'READ'))[0], 201);
-  await eventually(async () => (await ask('ada:a:b', '/subjects'))[0] === 200, 'the permission holds');
-  assert.deepEqual((await ask('ada:a:b', '/topics'))[1], ['_schemas', 'orders']);
-  assert.equal((await ask('ada:a:b', '/subjects/other/versions', 'POST', { schema: '"int"' }))[0], 403);
-  const [, acls] = await ask('admin:all', `${cluster}/acls?principal=User:ada&resource_name=orders`);
+  await eventually(async () => (await sendRequest('ada:a:b', '/subjects'))[0] === 200, 'the permission holds');
+  assert.deepEqual((await sendRequest('ada:a:b', '/topics'))[1], ['_schemas', 'orders']);
+  assert.equal((await sendRequest('ada:a:b', '/subjects/other/versions', 'POST', { schema: '"int"' }))[0], 403);
+  const [, acls] = await sendRequest('admin:all', `${cluster}/acls?principal=User:ada&resource_name=orders`);
   assert.equal((acls as { data: { operation: string }[] }).data[0]!.operation, 'READ');
   const { self } = (acls as { data: { metadata: { self: string } }[] }).data[0]!.metadata;
   const search = 'resource_type=TOPIC&resource_name=orders&pattern_type=LITERAL&principal=User%3Aada&host=*';
   assert.ok(self.endsWith(`${cluster}/acls?${search}&operation=READ&permission=ALLOW`), self);
-  assert.deepEqual((await ask('bob:c', '/topics'))[1], []);
+  assert.deepEqual((await sendRequest('bob:c', '/topics'))[1], []);
 });
 
 test("the console's routes change users, ACLs and quotas for authorized callers", async () => {
   const users = '/console/api/users';
   const carol = { name: 'carol', password: ' first', mechanism: 'SCRAM-SHA-512' };
   const quota = { entity: { user: 'carol', 'client-id': null }, limits: { producer_byte_rate: 1000 } };
-  assert.equal((await ask('ada:a:b', users, 'PUT', carol))[0], 403);
-  assert.equal((await ask('ada:a:b', users))[0], 403);
-  assert.equal((await ask('ada:a:b', '/console/api/permissions'))[0], 403);
-  assert.equal((await ask('ada:a:b', '/console/api/quotas', 'PUT', quota))[0], 403);
+  assert.equal((await sendRequest('ada:a:b', users, 'PUT', carol))[0], 403);
+  assert.equal((await sendRequest('ada:a:b', users))[0], 403);
+  assert.equal((await sendRequest('ada:a:b', '/console/api/permissions'))[0], 403);
+  assert.equal((await sendRequest('ada:a:b', '/console/api/quotas', 'PUT', quota))[0], 403);
 
-  assert.equal((await ask('admin:all', users, 'PUT', carol))[0], 204);
-  assert.deepEqual(await ask('admin:all', users), [200, [{ name: 'carol', mechanisms: ['SCRAM-SHA-512'] }]]);
-  assert.equal((await ask('admin:all', users, 'PUT', carol))[0], 409, 'a known user keeps the password');
+  assert.equal((await sendRequest('admin:all', users, 'PUT', carol))[0], 204);
+  assert.deepEqual(await sendRequest('admin:all', users), [200, [{ name: 'carol', mechanisms: ['SCRAM-SHA-512'] }]]);
+  assert.equal((await sendRequest('admin:all', users, 'PUT', carol))[0], 409, 'a known user keeps the password');
   const changed = { name: 'carol', password: 'second: ' };
-  assert.equal((await ask('admin:all', `${users}/password`, 'PUT', changed))[0], 204);
-  assert.equal((await ask('admin:all', `${users}/password`, 'PUT', { ...changed, name: 'nobody' }))[0], 404);
-  assert.equal((await ask('carol: first', '/topics'))[0], 401);
-  assert.equal((await ask('carol:second: ', '/topics'))[0], 200);
-  assert.equal((await ask('admin:all', `${users}?name=carol`, 'DELETE'))[0], 204);
-  assert.deepEqual(await ask('admin:all', users), [200, []]);
+  assert.equal((await sendRequest('admin:all', `${users}/password`, 'PUT', changed))[0], 204);
+  assert.equal((await sendRequest('admin:all', `${users}/password`, 'PUT', { ...changed, name: 'nobody' }))[0], 404);
+  assert.equal((await sendRequest('carol: first', '/topics'))[0], 401);
+  assert.equal((await sendRequest('carol:second: ', '/topics'))[0], 200);
+  assert.equal((await sendRequest('admin:all', `${users}?name=carol`, 'DELETE'))[0], 204);
+  assert.deepEqual(await sendRequest('admin:all', users), [200, []]);
 
-  const [, permissions] = await ask('admin:all', '/console/api/permissions');
+  const [, permissions] = await sendRequest('admin:all', '/console/api/permissions');
   const { hasAuthorizer, isOpenWithoutRule } = permissions as Record<string, unknown>;
   assert.deepEqual({ hasAuthorizer, isOpenWithoutRule }, { hasAuthorizer: true, isOpenWithoutRule: false });
 
-  assert.equal((await ask('admin:all', '/console/api/quotas', 'PUT', quota))[0], 204);
-  assert.deepEqual(await ask('admin:all', '/console/api/quotas'), [200, [quota]]);
-  const refused = await ask('admin:all', '/console/api/quotas', 'PUT', { ...quota, limits: { producer_byte_rate: 0 } });
+  assert.equal((await sendRequest('admin:all', '/console/api/quotas', 'PUT', quota))[0], 204);
+  assert.deepEqual(await sendRequest('admin:all', '/console/api/quotas'), [200, [quota]]);
+  const refused = await sendRequest('admin:all', '/console/api/quotas', 'PUT', {
+    ...quota,
+    limits: { producer_byte_rate: 0 },
+  });
   assert.deepEqual(refused, [400, { error_code: 40002, message: 'Quota producer_byte_rate must be greater than 0' }]);
   const removed = { ...quota, limits: { producer_byte_rate: null } };
-  assert.equal((await ask('admin:all', '/console/api/quotas', 'PUT', removed))[0], 204);
-  assert.deepEqual(await ask('admin:all', '/console/api/quotas'), [200, []]);
+  assert.equal((await sendRequest('admin:all', '/console/api/quotas', 'PUT', removed))[0], 204);
+  assert.deepEqual(await sendRequest('admin:all', '/console/api/quotas'), [200, []]);
 });
 
 /** Logs in as a browser would, and returns the session cookie. */
@@ -232,7 +246,7 @@ test('the gateway also serves with TLS', async () => {
 test('changing a password ends the sessions that used the old one', async () => {
   const users = '/console/api/users';
   const dan = { name: 'dan', password: 'old', mechanism: 'SCRAM-SHA-512' };
-  assert.equal((await ask('admin:all', users, 'PUT', dan))[0], 204);
+  assert.equal((await sendRequest('admin:all', users, 'PUT', dan))[0], 204);
   const settings = { bootstrap: `127.0.0.1:${node.port}`, mechanisms: ['SCRAM-SHA-512'] };
   await using clients = new CallerClients(settings, { checkMs: 0 });
   const admit = () => new Caller(`Basic ${btoa('dan:old')}`).run(() => clients.admit());
@@ -245,7 +259,7 @@ test('changing a password ends the sessions that used the old one', async () => 
     'the broker knows the user',
   );
   await admit();
-  assert.equal((await ask('admin:all', `${users}/password`, 'PUT', { name: 'dan', password: 'new' }))[0], 204);
+  assert.equal((await sendRequest('admin:all', `${users}/password`, 'PUT', { name: 'dan', password: 'new' }))[0], 204);
   await eventually(
     () =>
       admit().then(
@@ -257,9 +271,9 @@ test('changing a password ends the sessions that used the old one', async () => 
 });
 
 test('streams read and write schemas as the caller', async () => {
-  const [, clusters] = await ask('admin:all', '/v3/clusters');
+  const [, clusters] = await sendRequest('admin:all', '/v3/clusters');
   const cluster = `/v3/clusters/${(clusters as { data: { cluster_id: string }[] }).data[0]!.cluster_id}`;
-  await ask('admin:all', `${cluster}/topics`, 'POST', { topic_name: 'numbers', partitions_count: 1 });
+  await sendRequest('admin:all', `${cluster}/topics`, 'POST', { topic_name: 'numbers', partitions_count: 1 });
   const headers = { Authorization: `Basic ${btoa('admin:all')}` };
   const record = (data: number) => JSON.stringify({ value: { type: 'AVRO', schema: '"int"', data } });
   const written = await fetch(`${root}${cluster}/topics/numbers/records`, {
@@ -282,9 +296,9 @@ test('streams read and write schemas as the caller', async () => {
 });
 
 test('only the caller that created a consumer can use it', async () => {
-  assert.equal((await ask('ada:a:b', '/consumers/own', 'POST', { name: 'c' }))[0], 200);
-  assert.equal((await ask('bob:c', '/consumers/own/instances/c/subscription'))[0], 404);
-  assert.equal((await ask('ada:a:b', '/consumers/own/instances/c/subscription'))[0], 200);
+  assert.equal((await sendRequest('ada:a:b', '/consumers/own', 'POST', { name: 'c' }))[0], 200);
+  assert.equal((await sendRequest('bob:c', '/consumers/own/instances/c/subscription'))[0], 404);
+  assert.equal((await sendRequest('ada:a:b', '/consumers/own/instances/c/subscription'))[0], 200);
 });
 
 test("failed authentications do not evict other users' sessions", async () => {

@@ -66,14 +66,18 @@ const skip = process.platform !== 'linux';
 const elsewhere = '127.0.0.5';
 const basic = (name: string, password = 'secret'): string => `Basic ${btoa(`${name}:${password}`)}`;
 
-interface Asked {
+interface RequestOptions {
   readonly body?: unknown;
   readonly method?: string;
   readonly from?: string;
   readonly port?: number;
 }
 
-function ask(authorization: string, path: string, { body, method, from, port = httpPort }: Asked = {}) {
+function sendRequest(
+  authorization: string,
+  path: string,
+  { body, method, from, port = httpPort }: RequestOptions = {},
+) {
   const headers = { authorization, 'content-type': 'application/json' };
   const options = { host: '127.0.0.1', port, path, headers, localAddress: from, agent: false };
   return new Promise<{ status: number; text: string }>((resolve, reject) => {
@@ -85,8 +89,8 @@ function ask(authorization: string, path: string, { body, method, from, port = h
   });
 }
 
-async function asAdmin(path: string, asked: Asked = {}): Promise<string> {
-  const { status, text } = await ask(basic('admin'), path, asked);
+async function asAdmin(path: string, asked: RequestOptions = {}): Promise<string> {
+  const { status, text } = await sendRequest(basic('admin'), path, asked);
   assert.ok(status < 300, text);
   return text;
 }
@@ -128,18 +132,18 @@ await addAcls(
 
 test('callers authenticate at any of the SASL listeners', async () => {
   for (const who of [basic('admin'), basic('team'), `Bearer ${await provider.token()}`])
-    assert.equal((await ask(who, '/topics')).status, 200);
-  assert.equal((await ask(basic('team', 'wrong'), '/topics')).status, 401);
+    assert.equal((await sendRequest(who, '/topics')).status, 200);
+  assert.equal((await sendRequest(basic('team', 'wrong'), '/topics')).status, 401);
 });
 
 test('ACLs with a host apply to the address of the caller, and failed logins are logged under it', {
   skip,
 }, async () => {
   const statusOf = async (topic: string, from: string) =>
-    (await ask(basic('team'), `/console/api/topics/${topic}/messages`, { from })).status;
+    (await sendRequest(basic('team'), `/console/api/topics/${topic}/messages`, { from })).status;
   assert.deepEqual([await statusOf('denied', '127.0.0.1'), await statusOf('denied', elsewhere)], [200, 403]);
   assert.deepEqual([await statusOf('remote', '127.0.0.1'), await statusOf('remote', elsewhere)], [403, 200]);
-  await ask(basic('team', 'wrong'), '/topics', { from: '127.0.0.6' });
+  await sendRequest(basic('team', 'wrong'), '/topics', { from: '127.0.0.6' });
   const isLogged = () =>
     node.lines.some((line) => line.includes('authentication failed') && line.includes('127.0.0.6'));
   await eventually(isLogged, 'the log has the address');
@@ -155,7 +159,8 @@ test('another broker also applies ACLs to the address of the caller', { skip }, 
     ],
     t,
   );
-  const there = (path: string, asked: Asked = {}) => ask('', path, { ...asked, port: secondHttpPort! });
+  const there = (path: string, asked: RequestOptions = {}) =>
+    sendRequest('', path, { ...asked, port: secondHttpPort! });
   const path = `/v3/clusters/${JSON.parse((await there('/v3/clusters')).text).data[0].cluster_id}`;
   const topic = { topic_name: 'far', replicas_assignments: [{ partition_id: 0, broker_ids: [2] }] };
   await eventually(async () => (await there(`${path}/topics`, { body: topic })).status === 201, 'broker 2 leads');
@@ -179,9 +184,9 @@ test('a broker disconnects a client that names an address without a valid signat
 
 async function createConsumer(authorization: string, group: string, topic: string): Promise<string> {
   const body = { name: topic, 'auto.offset.reset': 'earliest', 'auto.commit.enable': 'false' };
-  assert.equal((await ask(authorization, `/consumers/${group}`, { body })).status, 200);
+  assert.equal((await sendRequest(authorization, `/consumers/${group}`, { body })).status, 200);
   const consumer = `/consumers/${group}/instances/${topic}`;
-  await ask(authorization, `${consumer}/assignments`, { body: { partitions: [{ topic, partition: 0 }] } });
+  await sendRequest(authorization, `${consumer}/assignments`, { body: { partitions: [{ topic, partition: 0 }] } });
   return consumer;
 }
 
@@ -191,12 +196,12 @@ test('a REST consumer belongs to its user even after the first token has expired
   const body = { name: 'renewed', 'auto.offset.reset': 'earliest' };
   const first = await eventually(async () => {
     const token = await bearer('team', 3);
-    return (await ask(token, '/consumers/team', { body })).status === 200 && token;
+    return (await sendRequest(token, '/consumers/team', { body })).status === 200 && token;
   }, 'a consumer is created before the token expires');
   const consumer = '/consumers/team/instances/renewed';
   const second = await bearer('team');
   const partitions = [{ topic: 'open', partition: 0 }];
-  assert.equal((await ask(second, `${consumer}/assignments`, { body: { partitions } })).status, 204);
+  assert.equal((await sendRequest(second, `${consumer}/assignments`, { body: { partitions } })).status, 204);
   const settings = { bootstrap: `127.0.0.1:${peoplePort}`, authenticate: authenticateWith('OAUTHBEARER', first) };
   const isExpired = () =>
     connect(settings).then(
@@ -204,19 +209,22 @@ test('a REST consumer belongs to its user even after the first token has expired
       () => true,
     );
   await eventually(isExpired, 'the first token has expired');
-  assert.equal((await ask(await bearer('other'), `${consumer}/records`)).status, 404);
-  assert.match((await ask(second, `${consumer}/records?timeout=60000`)).text, /"offset":0/);
+  assert.equal((await sendRequest(await bearer('other'), `${consumer}/records`)).status, 404);
+  assert.match((await sendRequest(second, `${consumer}/records?timeout=60000`)).text, /"offset":0/);
 });
 
 test('a REST consumer does not carry host-based permissions over to another address', { skip }, async () => {
   const team = basic('team');
   const records = `${await createConsumer(team, 'team', 'denied')}/records?timeout=60000`;
-  assert.equal((await ask(team, records, { from: elsewhere })).status, 403);
-  assert.match((await ask(team, records)).text, /"offset":0/, 'the record is not skipped');
+  assert.equal((await sendRequest(team, records, { from: elsewhere })).status, 403);
+  assert.match((await sendRequest(team, records)).text, /"offset":0/, 'the record is not skipped');
   const ofLocalGroup = await createConsumer(team, 'local', 'open');
-  assert.equal((await ask(team, `${ofLocalGroup}/records`, { from: elsewhere })).status, 403);
+  assert.equal((await sendRequest(team, `${ofLocalGroup}/records`, { from: elsewhere })).status, 403);
   const allowed = await createConsumer(basic('admin'), 'admins', 'open');
-  assert.match((await ask(basic('admin'), `${allowed}/records?timeout=60000`, { from: elsewhere })).text, /"offset":0/);
+  assert.match(
+    (await sendRequest(basic('admin'), `${allowed}/records?timeout=60000`, { from: elsewhere })).text,
+    /"offset":0/,
+  );
 });
 
 test('the event stream of a deleted user ends', async () => {
@@ -252,8 +260,8 @@ test('the event stream of a deleted user ends', async () => {
 test('console pages leave out what is denied, and say so', async (t) => {
   await addUser('viewer');
   await addAcls('viewer', 'ALLOW READ TOPIC open', 'ALLOW DESCRIBE TOPIC denied');
-  const get = async (path: string, asked?: Asked) =>
-    JSON.parse((await ask(basic('viewer'), `/console/api/${path}`, asked)).text);
+  const get = async (path: string, asked?: RequestOptions) =>
+    JSON.parse((await sendRequest(basic('viewer'), `/console/api/${path}`, asked)).text);
   const overview = await get('overview');
   assert.deepEqual([overview.nodes.length, overview.quorum, overview.isQuorumDenied], [1, [], true]);
   assert.equal((await get('traffic')).error_code, 40301);
@@ -291,10 +299,10 @@ test('the audit log shows a denied write as denied, and shortens long paths', as
           .find((line) => line.includes(part)) ?? false,
       part,
     );
-  await ask(basic('team'), `${v3}/topics/open/records?by=team`, { body: {} });
+  await sendRequest(basic('team'), `${v3}/topics/open/records?by=team`, { body: {} });
   const { allowed, status } = JSON.parse(await lineWith('by=team'));
   assert.deepEqual({ allowed, status }, { allowed: false, status: 200 });
-  await ask('', `/topics/long?${'x'.repeat(30_000)}`, { body: {} });
+  await sendRequest('', `/topics/long?${'x'.repeat(30_000)}`, { body: {} });
   assert.ok((await lineWith('/topics/long')).length < 1000);
 });
 

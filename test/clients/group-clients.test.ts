@@ -7,7 +7,7 @@ import { Consumer as PlatformaticConsumer, stringDeserializers } from '@platform
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { kcatPath, requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const properties = {
@@ -201,7 +201,7 @@ function member(t: TestContext, node: Millrace, name: string, ...args: string[])
   const child = spawn(kcatPath()!, ['-b', node.bootstrap, '-G', 'g', '-q', '-u', ...options, ...args, 'all'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  dieWithUs(child);
+  killOnExit(child);
   const lines: string[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
   const kill = (): void => {

@@ -19,7 +19,7 @@ import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetc
 import type { SyncGroupResponse } from '#engine/protocol/generated/sync-group-response.js';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { awaitCoordinator, bytes, joining, Listener } from '../support/apache/group-listener.ts';
+import { awaitCoordinator, bytes, joining, RecordingClient } from '../support/apache/group-listener.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { scrubBroker } from '../support/nodes/scrub.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -34,18 +34,23 @@ const properties = {
   'group.consumer.assignment.interval.ms': '0',
 };
 
-interface Failing {
+interface WithErrorCode {
   readonly errorCode: number;
 }
 
 /** The top-level error code, or that of the first partition. */
 function codeOf(response: object): number {
-  const { errorCode: code, topics } = response as Partial<Failing & OffsetCommitResponse>;
+  const { errorCode: code, topics } = response as Partial<WithErrorCode & OffsetCommitResponse>;
   return code ?? topics?.[0]?.partitions[0]?.errorCode ?? 0;
 }
 
 /** Retries until the coordinator has finished loading. */
-async function settled<T extends object>(node: Listener, key: number, version: number, message: object): Promise<T> {
+async function callWithRetries<T extends object>(
+  node: RecordingClient,
+  key: number,
+  version: number,
+  message: object,
+): Promise<T> {
   const passing: number[] = [
     errorCode.COORDINATOR_NOT_AVAILABLE,
     errorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -67,13 +72,18 @@ const topicsOf = (partition: number, offset: bigint) => [
 ];
 
 /** Commits an offset in a transaction, and then ends the transaction or leaves it open. */
-async function transact(node: Listener, id: string, partition: number, offset: bigint, end: boolean | 'open') {
+async function transact(node: RecordingClient, id: string, partition: number, offset: bigint, end: boolean | 'open') {
   const groupId = 'transacted';
   const request = { transactionalId: id, transactionTimeoutMs: 600_000 };
-  const { producerId, producerEpoch } = await settled<InitProducerIdResponse>(node, apiKey.InitProducerId, 4, request);
+  const { producerId, producerEpoch } = await callWithRetries<InitProducerIdResponse>(
+    node,
+    apiKey.InitProducerId,
+    4,
+    request,
+  );
   const producer = { transactionalId: id, producerId, producerEpoch };
   const ask = async (key: number, more: object): Promise<void> => {
-    assert.equal(codeOf(await settled(node, key, 3, { ...producer, ...more })), 0);
+    assert.equal(codeOf(await callWithRetries(node, key, 3, { ...producer, ...more })), 0);
   };
   await ask(apiKey.AddOffsetsToTxn, { groupId });
   await ask(apiKey.TxnOffsetCommit, { groupId, topics: topicsOf(partition, offset) });
@@ -81,14 +91,14 @@ async function transact(node: Listener, id: string, partition: number, offset: b
 }
 
 /** The partitions' error codes for an OffsetFetch that requires stable offsets. */
-async function stability(node: Listener, partitionIndexes: readonly number[]): Promise<number[]> {
+async function stability(node: RecordingClient, partitionIndexes: readonly number[]): Promise<number[]> {
   const groups = [{ groupId: 'transacted', topics: [{ name: 'a', partitionIndexes }] }];
   const fetched = (await node.ask(apiKey.OffsetFetch, 8, { groups, requireStable: true })) as OffsetFetchResponse;
   return fetched.groups[0]!.topics[0]!.partitions.map((one) => one.errorCode);
 }
 
 /** Fetches the offsets of every group, retrying while the coordinator is loading. */
-async function offsetsOf(node: Listener): Promise<Record<string, string[]>> {
+async function offsetsOf(node: RecordingClient): Promise<Record<string, string[]>> {
   for (;;) {
     const asked = ['orders', 'members', 'transacted', 'ours'].map((groupId) => ({ groupId, topics: null }));
     const { groups } = (await node.ask(apiKey.OffsetFetch, 8, { groups: asked })) as OffsetFetchResponse;
@@ -104,9 +114,9 @@ async function offsetsOf(node: Listener): Promise<Record<string, string[]>> {
   }
 }
 
-async function joinAsStatic(node: Listener): Promise<JoinGroupResponse> {
+async function joinAsStatic(node: RecordingClient): Promise<JoinGroupResponse> {
   const more = { groupInstanceId: 'i', sessionTimeoutMs: 600_000 };
-  const joined = await settled<JoinGroupResponse>(node, apiKey.JoinGroup, 9, joining('members', more));
+  const joined = await callWithRetries<JoinGroupResponse>(node, apiKey.JoinGroup, 9, joining('members', more));
   assert.equal(joined.errorCode, 0);
   const { memberId, generationId } = joined;
   const synced = { groupId: 'members', memberId, generationId, groupInstanceId: 'i' };
@@ -119,12 +129,12 @@ async function joinAsStatic(node: Listener): Promise<JoinGroupResponse> {
 }
 
 /** Checks that the member is still in the group, in the same generation. */
-async function isStillMember(node: Listener, { memberId, generationId }: JoinGroupResponse): Promise<void> {
+async function assertStillMember(node: RecordingClient, { memberId, generationId }: JoinGroupResponse): Promise<void> {
   const member = { groupId: 'members', memberId, generationId, groupInstanceId: 'i' };
-  const beat = await settled<HeartbeatResponse>(node, apiKey.Heartbeat, 4, member);
+  const beat = await callWithRetries<HeartbeatResponse>(node, apiKey.Heartbeat, 4, member);
   assert.equal(beat.errorCode, 0);
   const protocol = { protocolType: 'consumer', protocolName: 'range' };
-  const synced = await settled<SyncGroupResponse>(node, apiKey.SyncGroup, 5, { ...member, ...protocol });
+  const synced = await callWithRetries<SyncGroupResponse>(node, apiKey.SyncGroup, 5, { ...member, ...protocol });
   assert.deepEqual([synced.errorCode, Buffer.from(synced.assignment).toString()], [0, 'everything']);
   const { groups } = (await node.ask(apiKey.DescribeGroups, 5, { groups: ['members'] })) as DescribeGroupsResponse;
   assert.deepEqual([groups[0]!.groupState, groups[0]!.members.length], ['Stable', 1]);
@@ -142,7 +152,7 @@ const consumers = (...ids: string[]): Consumer[] =>
 
 const consumersGroup = 'consumers';
 
-async function describeConsumers(node: Listener): Promise<DescribedGroup> {
+async function describeConsumers(node: RecordingClient): Promise<DescribedGroup> {
   const request = { groupIds: [consumersGroup], includeAuthorizedOperations: false };
   const { groups } = (await node.ask(apiKey.ConsumerGroupDescribe, 1, request)) as ConsumerGroupDescribeResponse;
   const members = groups[0]!.members.toSorted((one, other) => (one.memberId < other.memberId ? -1 : 1));
@@ -153,13 +163,18 @@ async function describeConsumers(node: Listener): Promise<DescribedGroup> {
  * Members join, or send heartbeats, until each has its partitions. Every second member subscribes by a regular
  * expression.
  */
-async function share(node: Listener, members: readonly Consumer[]): Promise<DescribedGroup> {
+async function share(node: RecordingClient, members: readonly Consumer[]): Promise<DescribedGroup> {
   for (;;) {
     for (const [index, member] of members.entries()) {
       const subscription = index % 2 === 0 ? { subscribedTopicNames: ['a'] } : { subscribedTopicRegex: 'a.*' };
       const joining = member.memberEpoch === 0 ? { rebalanceTimeoutMs: 60_000, ...subscription } : {};
       const request = { groupId: consumersGroup, ...member, ...joining };
-      const response = await settled<ConsumerGroupHeartbeatResponse>(node, apiKey.ConsumerGroupHeartbeat, 1, request);
+      const response = await callWithRetries<ConsumerGroupHeartbeatResponse>(
+        node,
+        apiKey.ConsumerGroupHeartbeat,
+        1,
+        request,
+      );
       assert.equal(response.errorCode, 0, response.errorMessage ?? '');
       member.memberEpoch = response.memberEpoch;
       member.topicPartitions = response.assignment?.topicPartitions ?? member.topicPartitions;
@@ -172,7 +187,11 @@ async function share(node: Listener, members: readonly Consumer[]): Promise<Desc
 }
 
 /** Checks that the group is unchanged, and that its members keep their epochs. */
-async function areStillConsumers(node: Listener, members: readonly Consumer[], group: DescribedGroup): Promise<void> {
+async function assertStillConsumers(
+  node: RecordingClient,
+  members: readonly Consumer[],
+  group: DescribedGroup,
+): Promise<void> {
   assert.deepEqual(await share(node, members), group);
   assert.ok(members.every(({ memberEpoch }) => memberEpoch === group.groupEpoch));
 }
@@ -180,8 +199,8 @@ async function areStillConsumers(node: Listener, members: readonly Consumer[], g
 test('groups, offsets and transactional offsets survive a move from Apache Kafka, a kill, and the move back', async (t) => {
   if (!requireApacheKafka(t)) return;
   const logDirectory = join(tempDirFor(t), 'data');
-  const listen = (port: number): Listener => {
-    const listener = new Listener(port, new Map());
+  const listen = (port: number): RecordingClient => {
+    const listener = new RecordingClient(port, new Map());
     t.after(() => listener.close());
     return listener;
   };
@@ -192,7 +211,10 @@ test('groups, offsets and transactional offsets survive a move from Apache Kafka
   await theirs.ask(apiKey.CreateTopics, 7, { topics, timeoutMs: 30_000 });
   await awaitCoordinator(theirs);
   await theirs.ask(apiKey.FindCoordinator, 4, { keyType: 1, coordinatorKeys: ['x'] });
-  const committed = await settled(theirs, apiKey.OffsetCommit, 8, { groupId: 'orders', topics: topicsOf(2, 5n) });
+  const committed = await callWithRetries(theirs, apiKey.OffsetCommit, 8, {
+    groupId: 'orders',
+    topics: topicsOf(2, 5n),
+  });
   assert.equal(codeOf(committed), 0);
   const member = await joinAsStatic(theirs);
   const members = consumers('one', 'two');
@@ -209,8 +231,8 @@ test('groups, offsets and transactional offsets survive a move from Apache Kafka
   const node = await startMillrace({ directory: logDirectory, properties }, t);
   const ours = listen(node.port);
   assert.deepEqual(await offsetsOf(ours), expected);
-  await isStillMember(ours, member);
-  await areStillConsumers(ours, members, shared);
+  await assertStillMember(ours, member);
+  await assertStillConsumers(ours, members, shared);
   assert.deepEqual(await scrubBroker(node.port), []);
   members.push(...consumers('three'));
   const sharedAgain = await share(ours, members);
@@ -225,20 +247,20 @@ test('groups, offsets and transactional offsets survive a move from Apache Kafka
   await node.restart();
   const again = listen(node.port);
   assert.deepEqual(await offsetsOf(again), later);
-  await isStillMember(again, member);
-  await areStillConsumers(again, members, sharedAgain);
+  await assertStillMember(again, member);
+  await assertStillConsumers(again, members, sharedAgain);
   await node.stop();
 
   const back = await startApacheKafka({ logDirectory, format: false, properties });
   t.after(() => back.kill());
   const last = listen(back.port);
   assert.deepEqual(await offsetsOf(last), later);
-  await isStillMember(last, member);
-  await areStillConsumers(last, members, sharedAgain);
+  await assertStillMember(last, member);
+  await assertStillConsumers(last, members, sharedAgain);
   await back.stop();
 });
 
-async function idOf(node: Listener): Promise<string> {
+async function idOf(node: RecordingClient): Promise<string> {
   const asked = { topics: [{ name: 'a' }], allowAutoTopicCreation: false };
   const { topics } = (await node.ask(apiKey.Metadata, 12, asked)) as { topics: { topicId: string }[] };
   return topics[0]!.topicId;

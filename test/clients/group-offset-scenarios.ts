@@ -1,11 +1,11 @@
 /** Scenarios of requests about offsets and coordinators; see group-scenarios.ts. */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
-import { commitOf, deletion, type Listener, states } from '../support/apache/group-listener.ts';
+import { commitOf, deletion, type RecordingClient, states } from '../support/apache/group-listener.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 
 /** The offsets of a group without members, in every OffsetFetch version. */
-export async function offsetsOnly(node: Listener): Promise<void> {
+export async function offsetsOnly(node: RecordingClient): Promise<void> {
   const group = 'simple';
   const asked = [
     { name: 'a', partitionIndexes: [0, 1, 99] },
@@ -70,7 +70,7 @@ export async function offsetsOnly(node: Listener): Promise<void> {
 }
 
 /** FindCoordinator in every version and for every key type. */
-export async function coordinators(node: Listener): Promise<void> {
+export async function coordinators(node: RecordingClient): Promise<void> {
   for (let version = 0; version <= 3; version++) {
     await node.say(`version ${version}`, apiKey.FindCoordinator, version, {
       key: 'g',

@@ -8,9 +8,9 @@ import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-re
 import {
   bytes,
   commitOf,
-  type Joining,
+  type JoinFields,
   joining,
-  type Listener,
+  type RecordingClient,
   states,
   subscription,
 } from '../support/apache/group-listener.ts';
@@ -18,8 +18,13 @@ import {
 const protocols = (...names: string[]) => names.map((name) => ({ name, metadata: subscription(['a']) }));
 
 /** Joins with version 3, which needs no member ID. The response arrives when the group has a new generation. */
-async function joinOld(node: Listener, name: string, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
-  const { groupInstanceId, ...rest } = joining(groupId, more) as Joining & Record<string, unknown>;
+async function joinOld(
+  node: RecordingClient,
+  name: string,
+  groupId: string,
+  more: JoinFields = {},
+): Promise<JoinGroupResponse> {
+  const { groupInstanceId, ...rest } = joining(groupId, more) as JoinFields & Record<string, unknown>;
   const version = groupInstanceId === undefined ? 3 : 5;
   const joined = (await node.ask(apiKey.JoinGroup, version, {
     ...rest,
@@ -31,7 +36,7 @@ async function joinOld(node: Listener, name: string, groupId: string, more: Join
 
 /** Waits until the member's heartbeat reports a rebalance. */
 async function untilRebalance(
-  node: Listener,
+  node: RecordingClient,
   groupId: string,
   { memberId, generationId }: JoinGroupResponse,
 ): Promise<void> {
@@ -42,7 +47,7 @@ async function untilRebalance(
   }
 }
 
-async function untilMembers(node: Listener, groupId: string, count: number): Promise<void> {
+async function untilMembers(node: RecordingClient, groupId: string, count: number): Promise<void> {
   for (;;) {
     const { groups } = (await node.ask(apiKey.DescribeGroups, 5, { groups: [groupId] })) as DescribeGroupsResponse;
     if (groups[0]!.members.length === count) return;
@@ -50,7 +55,7 @@ async function untilMembers(node: Listener, groupId: string, count: number): Pro
   }
 }
 
-function syncing(
+function syncRequest(
   groupId: string,
   { memberId, generationId }: JoinGroupResponse,
   members: readonly string[] = [],
@@ -60,15 +65,15 @@ function syncing(
 }
 
 /** Creates a stable group with one member. */
-async function stable(node: Listener, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
+async function stable(node: RecordingClient, groupId: string, more: JoinFields = {}): Promise<JoinGroupResponse> {
   const one = await joinOld(node, 'one', groupId, more);
   node.keep('one joins', one);
-  await node.say('one syncs', apiKey.SyncGroup, 2, syncing(groupId, one, [one.memberId]));
+  await node.say('one syncs', apiKey.SyncGroup, 2, syncRequest(groupId, one, [one.memberId]));
   return one;
 }
 
 /** Fills a group to its limit of three, and records the errors for a fourth member in old and new versions. */
-export async function full(node: Listener): Promise<void> {
+export async function fullGroup(node: RecordingClient): Promise<void> {
   const group = 'full';
   const one = await stable(node, group);
   const others = [joinOld(node, 'two', group), joinOld(node, 'three', group)];
@@ -78,29 +83,29 @@ export async function full(node: Listener): Promise<void> {
   const again = (await node.ask(
     apiKey.JoinGroup,
     3,
-    without(joining(group, { memberId: one.memberId })),
+    withoutInstanceId(joining(group, { memberId: one.memberId })),
   )) as JoinGroupResponse;
   const [two, three] = await Promise.all(others);
   node.keep('one joins again', { ...again, members: again.members.length });
   node.keep('two joins', { ...two!, members: [] });
   await node.say('the fourth, version 9', apiKey.JoinGroup, 9, joining(group));
-  await node.say('the fourth, version 3', apiKey.JoinGroup, 3, without(joining(group)));
+  await node.say('the fourth, version 3', apiKey.JoinGroup, 3, withoutInstanceId(joining(group)));
   await node.say('the fourth, an instance', apiKey.JoinGroup, 5, joining(group, { groupInstanceId: 'i' }));
   const ids = [one, two!, three!].map(({ memberId }) => memberId);
-  await node.say('one syncs', apiKey.SyncGroup, 2, syncing(group, again, ids));
+  await node.say('one syncs', apiKey.SyncGroup, 2, syncRequest(group, again, ids));
   await node.say('the fourth of a stable group', apiKey.JoinGroup, 9, joining(group));
   for (const memberId of ids.slice(1)) await node.say('leaves', apiKey.LeaveGroup, 2, { groupId: group, memberId });
   await node.say('one leaves', apiKey.LeaveGroup, 2, { groupId: group, memberId: one.memberId });
   await states(node, group);
 }
 
-function without(message: object): object {
+function withoutInstanceId(message: object): object {
   const { groupInstanceId: _, ...rest } = message as { groupInstanceId?: unknown };
   return rest;
 }
 
 /** A static member restarts during the join phase, during the sync phase, and with different protocols. */
-export async function instancesInRebalance(node: Listener): Promise<void> {
+export async function instancesInRebalance(node: RecordingClient): Promise<void> {
   const group = 'rebalanced';
   const more = { groupInstanceId: 'i', protocols: protocols('range', 'sticky') };
   const one = await stable(node, group, more);
@@ -116,7 +121,7 @@ export async function instancesInRebalance(node: Listener): Promise<void> {
     memberId: one.memberId,
     groupInstanceId: 'i',
   });
-  const waits = node.ask(apiKey.SyncGroup, 2, syncing(group, second));
+  const waits = node.ask(apiKey.SyncGroup, 2, syncRequest(group, second));
   const isLeader = second.leader === second.memberId;
   const third = joinOld(node, 'third', group, more);
   const told = (await waits) as { errorCode: number };
@@ -126,7 +131,7 @@ export async function instancesInRebalance(node: Listener): Promise<void> {
   const rejoined = (await node.ask(
     apiKey.JoinGroup,
     3,
-    without(joining(group, { memberId: second.memberId, protocols: protocols('sticky') })),
+    withoutInstanceId(joining(group, { memberId: second.memberId, protocols: protocols('sticky') })),
   )) as JoinGroupResponse;
   const last = await third;
   node.keep('the instance starts anew while two waits', { ...last, members: last.members.length, leader: '' });
@@ -138,7 +143,7 @@ export async function instancesInRebalance(node: Listener): Promise<void> {
 }
 
 /** Members time out in a stable group, before JoinGroup, and before SyncGroup. */
-export async function silence(node: Listener): Promise<void> {
+export async function memberTimeouts(node: RecordingClient): Promise<void> {
   const group = 'silent';
   // Long enough for the requests that must precede the timeout, even on a busy machine.
   const short = { sessionTimeoutMs: 4000, rebalanceTimeoutMs: 4000 };
@@ -152,7 +157,7 @@ export async function silence(node: Listener): Promise<void> {
     8,
     commitOf(group, { generationIdOrMemberEpoch: one.generationId, memberId: one.memberId }),
   );
-  await node.say('sync by one that was put out', apiKey.SyncGroup, 2, syncing(group, one));
+  await node.say('sync by one that was put out', apiKey.SyncGroup, 2, syncRequest(group, one));
   const brief = { ...short, sessionTimeoutMs: 1000 };
   const asked = (await node.ask(apiKey.JoinGroup, 9, joining(group, brief))) as JoinGroupResponse;
   await delay(silentMs);
@@ -175,7 +180,7 @@ export async function silence(node: Listener): Promise<void> {
 /** Longer than the sessions here. */
 const silentMs = 5000;
 
-async function untilCode(node: Listener, beat: object, code: number): Promise<void> {
+async function untilCode(node: RecordingClient, beat: object, code: number): Promise<void> {
   // Heartbeat too rarely to keep the session alive.
   for (;;) {
     await delay(silentMs);

@@ -7,16 +7,21 @@ import {
   bytes,
   commitOf,
   deletion,
-  type Joining,
+  type JoinFields,
   joining,
-  type Listener,
+  type RecordingClient,
   states,
 } from '../support/apache/group-listener.ts';
 import { coordinators, offsetsOnly } from './group-offset-scenarios.ts';
-import { full, instancesInRebalance, silence } from './group-rebalance-scenarios.ts';
+import { fullGroup, instancesInRebalance, memberTimeouts } from './group-rebalance-scenarios.ts';
 
 /** Joins as in version 4 and later: gets a member ID, and then joins with it. */
-async function join(node: Listener, name: string, groupId: string, more: Joining = {}): Promise<JoinGroupResponse> {
+async function join(
+  node: RecordingClient,
+  name: string,
+  groupId: string,
+  more: JoinFields = {},
+): Promise<JoinGroupResponse> {
   const first = (await node.ask(apiKey.JoinGroup, 9, joining(groupId, more))) as JoinGroupResponse;
   node.name(first.memberId, `<${name}>`);
   node.keep(`${name} asks to join`, first);
@@ -25,15 +30,15 @@ async function join(node: Listener, name: string, groupId: string, more: Joining
   return second as JoinGroupResponse;
 }
 
-function syncing(groupId: string, generationId: number, memberId: string, assignments: object[] = []): object {
+function syncRequest(groupId: string, generationId: number, memberId: string, assignments: object[] = []): object {
   return { groupId, generationId, memberId, protocolType: 'consumer', protocolName: 'range', assignments };
 }
 
 /** A single member joins, syncs, commits, is described and leaves, with invalid requests at each stage. */
-async function alone(node: Listener): Promise<void> {
+async function singleMember(node: RecordingClient): Promise<void> {
   const group = 'alone';
-  await strangers(node, group);
-  await badBeginnings(node, group);
+  await unknownMembers(node, group);
+  await invalidJoins(node, group);
   const joined = await join(node, 'm', group);
   await assigned(node, group, joined);
   await served(node, group, joined);
@@ -41,10 +46,10 @@ async function alone(node: Listener): Promise<void> {
 }
 
 /** Requests that fail because the group does not exist. */
-async function strangers(node: Listener, group: string): Promise<void> {
+async function unknownMembers(node: RecordingClient, group: string): Promise<void> {
   await states(node, group);
   await node.say('heartbeat of nobody', apiKey.Heartbeat, 4, { groupId: group, generationId: 1, memberId: 'x' });
-  await node.say('sync of nobody', apiKey.SyncGroup, 5, syncing(group, 1, 'x'));
+  await node.say('sync of nobody', apiKey.SyncGroup, 5, syncRequest(group, 1, 'x'));
   for (const version of [2, 5]) {
     const leaving =
       version < 3 ? { memberId: 'x' } : { members: [{ memberId: 'x' }, { memberId: '', groupInstanceId: 'i' }] };
@@ -66,14 +71,14 @@ async function strangers(node: Listener, group: string): Promise<void> {
 }
 
 /** Invalid first joins. */
-async function badBeginnings(node: Listener, group: string): Promise<void> {
+async function invalidJoins(node: RecordingClient, group: string): Promise<void> {
   await node.say('no protocols', apiKey.JoinGroup, 9, joining('alone-2', { protocols: [] }));
   await node.say('no protocol type', apiKey.JoinGroup, 9, joining('alone-2', { protocolType: '' }));
   await states(node, 'alone-2');
   await node.say('too short a session', apiKey.JoinGroup, 9, joining(group, { sessionTimeoutMs: 10 }));
   await node.say('too long a session', apiKey.JoinGroup, 9, joining(group, { sessionTimeoutMs: 10_000_000 }));
   await node.say('an empty group id', apiKey.JoinGroup, 9, joining(''));
-  await node.say('an empty group id at sync', apiKey.SyncGroup, 5, syncing('', 1, 'x'));
+  await node.say('an empty group id at sync', apiKey.SyncGroup, 5, syncRequest('', 1, 'x'));
   await node.say('an empty group id at heartbeat', apiKey.Heartbeat, 4, {
     groupId: '',
     generationId: 1,
@@ -83,7 +88,11 @@ async function badBeginnings(node: Listener, group: string): Promise<void> {
 }
 
 /** Requests between the first generation's join and its assignment. */
-async function assigned(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
+async function assigned(
+  node: RecordingClient,
+  group: string,
+  { memberId, generationId }: JoinGroupResponse,
+): Promise<void> {
   await states(node, group);
   await node.say(
     'commit before the assignment',
@@ -93,33 +102,37 @@ async function assigned(node: Listener, group: string, { memberId, generationId 
   );
   await node.say('heartbeat before the assignment', apiKey.Heartbeat, 4, { groupId: group, generationId, memberId });
   await node.say('joins again, the same', apiKey.JoinGroup, 9, joining(group, { memberId }));
-  await node.say('sync of another generation', apiKey.SyncGroup, 5, syncing(group, generationId + 1, memberId));
+  await node.say('sync of another generation', apiKey.SyncGroup, 5, syncRequest(group, generationId + 1, memberId));
   await node.say('sync of another protocol', apiKey.SyncGroup, 5, {
-    ...syncing(group, generationId, memberId),
+    ...syncRequest(group, generationId, memberId),
     protocolName: 'other',
   });
   await node.say('sync of another type', apiKey.SyncGroup, 5, {
-    ...syncing(group, generationId, memberId),
+    ...syncRequest(group, generationId, memberId),
     protocolType: 'other',
   });
   await node.say('sync without protocol', apiKey.SyncGroup, 5, {
-    ...syncing(group, generationId, memberId),
+    ...syncRequest(group, generationId, memberId),
     protocolName: null,
   });
-  await node.say('sync of a stranger', apiKey.SyncGroup, 5, syncing(group, generationId, 'x'));
+  await node.say('sync of a stranger', apiKey.SyncGroup, 5, syncRequest(group, generationId, 'x'));
   await node.say(
     'sync',
     apiKey.SyncGroup,
     5,
-    syncing(group, generationId, memberId, [{ memberId, assignment: bytes('mine') }]),
+    syncRequest(group, generationId, memberId, [{ memberId, assignment: bytes('mine') }]),
   );
-  await node.say('sync again', apiKey.SyncGroup, 5, syncing(group, generationId, memberId));
+  await node.say('sync again', apiKey.SyncGroup, 5, syncRequest(group, generationId, memberId));
   await node.say('sync again, version 4', apiKey.SyncGroup, 4, { groupId: group, generationId, memberId });
   await states(node, group);
 }
 
 /** Requests from a member of a stable group. */
-async function served(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
+async function served(
+  node: RecordingClient,
+  group: string,
+  { memberId, generationId }: JoinGroupResponse,
+): Promise<void> {
   await node.say('heartbeat', apiKey.Heartbeat, 4, { groupId: group, generationId, memberId });
   await node.say('heartbeat of another generation', apiKey.Heartbeat, 4, { groupId: group, generationId: 9, memberId });
   await node.say('heartbeat of a stranger', apiKey.Heartbeat, 4, { groupId: group, generationId, memberId: 'x' });
@@ -151,7 +164,11 @@ async function served(node: Listener, group: string, { memberId, generationId }:
 }
 
 /** Operations that fail while the group has a member succeed after it has left. */
-async function left(node: Listener, group: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
+async function left(
+  node: RecordingClient,
+  group: string,
+  { memberId, generationId }: JoinGroupResponse,
+): Promise<void> {
   await node.say('another type joins', apiKey.JoinGroup, 9, joining(group, { protocolType: 'connect' }));
   await node.say(
     'another protocol joins',
@@ -174,10 +191,10 @@ async function left(node: Listener, group: string, { memberId, generationId }: J
 }
 
 /** Two members go through a rebalance, an assignment, a metadata change and leaving. */
-async function together(node: Listener): Promise<void> {
+async function severalMembers(node: RecordingClient): Promise<void> {
   const group = 'together';
   const one = await join(node, 'one', group);
-  node.keep('one syncs', await node.ask(apiKey.SyncGroup, 5, syncing(group, one.generationId, one.memberId)));
+  node.keep('one syncs', await node.ask(apiKey.SyncGroup, 5, syncRequest(group, one.generationId, one.memberId)));
   const first = (await node.ask(apiKey.JoinGroup, 9, joining(group))) as JoinGroupResponse;
   node.name(first.memberId, '<two>');
   node.keep('two asks to join', first);
@@ -195,20 +212,20 @@ async function together(node: Listener): Promise<void> {
     8,
     commitOf(group, { generationIdOrMemberEpoch: one.generationId, memberId: one.memberId }),
   );
-  await node.say('sync during the rebalance', apiKey.SyncGroup, 5, syncing(group, one.generationId, one.memberId));
+  await node.say('sync during the rebalance', apiKey.SyncGroup, 5, syncRequest(group, one.generationId, one.memberId));
   const again = await node.ask(apiKey.JoinGroup, 9, joining(group, { memberId: one.memberId }));
   node.keep('one joins again', again);
   const second = (await waiting) as JoinGroupResponse;
   node.keep('two joins', second);
   const { generationId } = second;
-  const follower = node.ask(apiKey.SyncGroup, 5, syncing(group, generationId, second.memberId));
+  const follower = node.ask(apiKey.SyncGroup, 5, syncRequest(group, generationId, second.memberId));
   const assignments = [
     { memberId: one.memberId, assignment: bytes('1') },
     { memberId: 'unknown', assignment: bytes('?') },
   ];
   node.keep(
     'the leader syncs',
-    await node.ask(apiKey.SyncGroup, 5, syncing(group, generationId, one.memberId, assignments)),
+    await node.ask(apiKey.SyncGroup, 5, syncRequest(group, generationId, one.memberId, assignments)),
   );
   node.keep('the follower syncs', await follower);
   await node.say('the follower joins, unchanged', apiKey.JoinGroup, 9, joining(group, { memberId: second.memberId }));
@@ -229,7 +246,11 @@ async function together(node: Listener): Promise<void> {
   await states(node, group);
 }
 
-async function heard(node: Listener, groupId: string, { memberId, generationId }: JoinGroupResponse): Promise<void> {
+async function heard(
+  node: RecordingClient,
+  groupId: string,
+  { memberId, generationId }: JoinGroupResponse,
+): Promise<void> {
   for (;;) {
     const beat = (await node.ask(apiKey.Heartbeat, 4, { groupId, generationId, memberId })) as { errorCode: number };
     if (beat.errorCode === errorCode.REBALANCE_IN_PROGRESS) return;
@@ -238,7 +259,7 @@ async function heard(node: Listener, groupId: string, { memberId, generationId }
 }
 
 async function committed(
-  node: Listener,
+  node: RecordingClient,
   version: number,
   groupId: string,
   member: { generationId: number; memberId: string },
@@ -275,7 +296,7 @@ async function committed(
 }
 
 /** Static members are replaced without a rebalance, fenced, and removed by instance ID. */
-async function instances(node: Listener): Promise<void> {
+async function staticMembers(node: RecordingClient): Promise<void> {
   const group = 'instances';
   const one = (await node.ask(apiKey.JoinGroup, 9, joining(group, { groupInstanceId: 'i' }))) as JoinGroupResponse;
   node.name(one.memberId, '<one>');
@@ -283,7 +304,7 @@ async function instances(node: Listener): Promise<void> {
   node.keep(
     'it syncs',
     await node.ask(apiKey.SyncGroup, 5, {
-      ...syncing(group, one.generationId, one.memberId, [{ memberId: one.memberId, assignment: bytes('1') }]),
+      ...syncRequest(group, one.generationId, one.memberId, [{ memberId: one.memberId, assignment: bytes('1') }]),
       groupInstanceId: 'i',
     }),
   );
@@ -298,7 +319,7 @@ async function instances(node: Listener): Promise<void> {
     node.keep(`the instance starts again by version ${version}`, again);
     const { generationId } = again;
     await node.say('it syncs', apiKey.SyncGroup, 5, {
-      ...syncing(group, generationId, again.memberId),
+      ...syncRequest(group, generationId, again.memberId),
       groupInstanceId: 'i',
     });
     const before = { groupId: group, generationId, memberId: one.memberId, groupInstanceId: 'i' };
@@ -314,7 +335,7 @@ async function instances(node: Listener): Promise<void> {
       joining(group, { memberId: one.memberId, groupInstanceId: 'i' }),
     );
     await node.say('its former self syncs', apiKey.SyncGroup, 5, {
-      ...syncing(group, generationId, one.memberId),
+      ...syncRequest(group, generationId, one.memberId),
       groupInstanceId: 'i',
     });
     await node.say(
@@ -346,7 +367,7 @@ async function instances(node: Listener): Promise<void> {
 }
 
 /** Old versions, in which a member has no id before it joins. */
-async function old(node: Listener): Promise<void> {
+async function oldVersions(node: RecordingClient): Promise<void> {
   for (const version of [0, 1, 2, 3]) {
     const group = `old-${version}`;
     const message = joining(group) as Record<string, unknown>;
@@ -367,14 +388,14 @@ async function old(node: Listener): Promise<void> {
   }
 }
 
-export const groupScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
+export const groupScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
   'where coordinators are': coordinators,
-  'a member by itself': alone,
-  'two members': together,
-  'members with instance ids': instances,
+  'a member by itself': singleMember,
+  'two members': severalMembers,
+  'members with instance ids': staticMembers,
   'a group of offsets': offsetsOnly,
-  'old versions': old,
-  'a full group': full,
+  'old versions': oldVersions,
+  'a full group': fullGroup,
   'instances in the middle of rebalances': instancesInRebalance,
-  'members of whom nothing is heard': silence,
+  'members of whom nothing is heard': memberTimeouts,
 };

@@ -1,11 +1,11 @@
 /** Consumer protocol scenarios in which partitions are reassigned while a member leaves, rejoins or commits. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
-import { commitOf, type Listener } from '../support/apache/group-listener.ts';
-import { assignment, ClassicMember, described, Member, membersOf } from './consumer-group-scenarios.ts';
+import { commitOf, type RecordingClient } from '../support/apache/group-listener.ts';
+import { assignment, ClassicMember, describeGroup, Member, membersOf } from './consumer-group-scenarios.ts';
 
 /** The other member leaves before the first has revoked its partition. */
-async function returned(node: Listener): Promise<void> {
+async function returnedPartition(node: RecordingClient): Promise<void> {
   const group = 'a partition that comes back';
   const [one, two] = membersOf(node, group);
   await one.join(['a']);
@@ -13,12 +13,12 @@ async function returned(node: Listener): Promise<void> {
   await one.beat('one is told to give up');
   await two.leave();
   await one.owns('one gives up, and gets it back at once', { a: [0, 1] });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
 }
 
 /** The target changes during a revocation. The member must revoke more, and keeps its epoch until it has. */
-async function more(node: Listener): Promise<void> {
+async function furtherRevocation(node: RecordingClient): Promise<void> {
   const group = 'more to give up';
   const [one, two, three] = membersOf(node, group);
   await one.join(['a']);
@@ -26,16 +26,16 @@ async function more(node: Listener): Promise<void> {
   await one.beat('one is told to give up');
   await three.join(['a']);
   await one.owns('one must give up more', { a: [0, 1] });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.owns('one has given up all', { a: [0] });
   await two.beat('two after one');
   await three.beat('three after one');
-  await described(node, group);
+  await describeGroup(node, group);
   for (const member of [one, two, three]) await member.leave();
 }
 
 /** The rebalance timeout expires while the member restarts, but its session does not. */
-async function restarted(node: Listener): Promise<void> {
+async function restarted(node: RecordingClient): Promise<void> {
   const group = 'a restart while partitions are given up';
   const [one, two] = membersOf(node, group);
   await one.join(['a'], { instanceId: 'i', rebalanceTimeoutMs: 3000 });
@@ -44,16 +44,16 @@ async function restarted(node: Listener): Promise<void> {
   await one.beat('one goes away', { instanceId: 'i', memberEpoch: -2 });
   await two.beat('two gets what was given up');
   await delay(3500);
-  await described(node, group);
+  await describeGroup(node, group);
   const again = new Member(node, group, 'one again');
   await again.join(['a'], { instanceId: 'i' });
-  await described(node, group);
+  await describeGroup(node, group);
   await again.beat('leaves', { instanceId: 'i', memberEpoch: -1 });
   await two.leave();
 }
 
 /** A classic protocol member commits with its previous generation (KIP-1251). */
-async function lateCommits(node: Listener): Promise<void> {
+async function lateCommits(node: RecordingClient): Promise<void> {
   const group = 'commits across a rebalance';
   const classic = new ClassicMember(node, group);
   await classic.join('joins a classic group');
@@ -79,7 +79,7 @@ async function lateCommits(node: Listener): Promise<void> {
 }
 
 /** A subscription change between two assignments revokes partitions without bumping the member epoch. */
-async function changed(node: Listener): Promise<void> {
+async function changedSubscription(node: RecordingClient): Promise<void> {
   const group = 'a subscription between assignments';
   const [one] = membersOf(node, group);
   const configs = [{ name: 'consumer.assignment.interval.ms', configOperation: 0, value: '15000' }];
@@ -93,14 +93,14 @@ async function changed(node: Listener): Promise<void> {
   await one.owns('has given up a', { b: [0, 1, 2] });
   await one.beat('subscribes to nothing', { subscribedTopicNames: [], topicPartitions: [] });
   await one.beat('beats with the epoch before', { memberEpoch: one.epoch - 1, topicPartitions: [] });
-  await described(node, group);
+  await describeGroup(node, group);
   await one.leave();
 }
 
-export const handOverScenarios: Readonly<Record<string, (node: Listener) => Promise<void>>> = {
-  'a partition that comes back while it is given up': returned,
-  'partitions that must be given up while others are': more,
+export const handOverScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
+  'a partition that comes back while it is given up': returnedPartition,
+  'partitions that must be given up while others are': furtherRevocation,
   'a member that restarts while it gives partitions up': restarted,
   'commits across a rebalance of a migrating group': lateCommits,
-  'a subscription that changes between two assignments': changed,
+  'a subscription that changes between two assignments': changedSubscription,
 };

@@ -10,12 +10,12 @@ import { apiKey } from '../../engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '../../engine/security/acl-codes.ts';
 import { describeTransaction } from '../../operations/transactions/coordinated.ts';
 import { runOurs } from '../support/apache/same-command.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { openTransaction } from '../support/clients/open-transactions.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
 import { until } from '../support/nodes/until.ts';
 import { ask, backups, client, commandOf, millrace, nodes, type User } from './console-operations/cluster.ts';
-import { inBrowser, look } from './console-operations/pages.ts';
+import { checkPage, inBrowser } from './console-operations/pages.ts';
 
 const settled = () => informed(nodes.map(({ place }) => place.port));
 const gapsOf = async (user: User, list: string): Promise<string> =>
@@ -34,7 +34,7 @@ function acl(user: User, operation: keyof typeof aclOperation, type: keyof typeo
 
 function runAs(user: User, line: string, status = 0): Promise<string> {
   const { server, config } = commandOf(user);
-  return new MillraceHere(server).run(`${line} --command-config ${config}`, status);
+  return new InProcessCli(server).run(`${line} --command-config ${config}`, status);
 }
 
 const placements = {
@@ -115,7 +115,7 @@ inBrowser('an encrypted backup is listed with its age', 'admin', async (page) =>
   await page.getByRole('row', { name: /encrypted/ }).waitFor();
   assert.match(await page.locator('dl').innerText(), /^Newest encrypted backup\s+\d.* old$/);
   assert.equal(await page.getByRole('alert').getByText('encrypted').count(), 0);
-  await look(page, 'encrypted');
+  await checkPage(page, 'encrypted');
 });
 
 test('a plan counts changes of leader, and warns of fewer replicas', async () => {
@@ -136,7 +136,7 @@ inBrowser(
     await page.getByLabel('Idle for at least').fill('0');
     await page.getByRole('button', { name: 'Find' }).click();
     await page.getByText(/may be live.*orders-0/).waitFor();
-    await look(page, 'hidden-transaction');
+    await checkPage(page, 'hidden-transaction');
     assert.match((await ask('operator', abort)).body.message, /may be live, so nothing was aborted/);
     const { server, config } = commandOf('operator');
     const words = `--bootstrap-server ${server} --command-config ${config} find-hanging --topic orders --max-transaction-timeout 0`;
@@ -154,7 +154,7 @@ inBrowser('denied actions are disabled with the reason, and denied pages stop lo
     await page.goto(`#/${place}`);
     await page.getByText(`You need ${reason}`).first().waitFor();
     assert.ok(await page.getByRole('button', { name: button }).isDisabled(), place);
-    await look(page, `denied-${place.replaceAll('/', '-')}`);
+    await checkPage(page, `denied-${place.replaceAll('/', '-')}`);
   }
   for (const place of ['schemas', 'access/permissions']) {
     await page.goto(`#/${place}`);
@@ -227,7 +227,7 @@ inBrowser(
     }
     await page.getByRole('row', { name: /broker 3 .*down/ }).waitFor();
     assert.match(await page.locator('dl').innerText(), /Partitions\s+unknown\s+Brokers\s+1 down/);
-    await look(page, 'hidden-overview');
+    await checkPage(page, 'hidden-overview');
   },
 );
 
@@ -235,5 +235,5 @@ inBrowser('an offline partition does not hide the records of the others', 'admin
   await page.goto('#/topics/split');
   await page.getByText('Not shown, because they are offline: split-1.').waitFor();
   await page.getByText('still here').first().waitFor();
-  await look(page, 'offline-partition');
+  await checkPage(page, 'offline-partition');
 });

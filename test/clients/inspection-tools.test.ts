@@ -12,7 +12,7 @@ import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { compareCommands, runOurs } from '../support/apache/same-command.ts';
 import { leaderOfQuorum } from '../support/clients/quorum-calls.ts';
 import { clusterId, TestCluster } from '../support/nodes/cluster.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -188,7 +188,7 @@ test('kafka-replica-verification compares the replicas of a topic until it is st
   const flags = ['--time', '-2', '--report-interval-ms', '1', '--max-wait-ms', '100', '--topics-include', 'shown'];
   const command = [program, 'kafka-replica-verification', '--broker-list', cluster.bootstrap(), ...flags];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'inherit'] });
-  dieWithUs(child);
+  killOnExit(child);
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stdout })) {
     lines.push(line);

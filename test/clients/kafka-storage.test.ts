@@ -18,12 +18,12 @@ const directoryId = 'JEXY6aqzQY-32P5TStzaFg';
 const otherDirectoryId = 'MvDxzVmcRsaTz33bUuRU6A';
 const storageTool = 'kafka.tools.StorageTool';
 
-interface Ran {
+interface RunResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
-type Run = (args: readonly string[]) => Promise<Ran>;
+type Run = (args: readonly string[]) => Promise<RunResult>;
 
 const ours: Run = (args) => runScript('kafka-storage.sh', args);
 
@@ -111,7 +111,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   },
 };
 
-async function tell(scenario: Scenario, run: Run, home: string): Promise<string[]> {
+async function runScenario(scenario: Scenario, run: Run, home: string): Promise<string[]> {
   const file = join(home, 'server.properties');
   const written = propertiesText(properties(home, scenario.changes ?? {})).replaceAll('HOME', home);
   writeFileSync(file, written);
@@ -126,7 +126,7 @@ async function tell(scenario: Scenario, run: Run, home: string): Promise<string[
 }
 
 /** The output without stack traces, paths, random values and our hints. Directories may be formatted in any order. */
-function comparable({ stdout, stderr }: Ran, home: string): string[] {
+function comparable({ stdout, stderr }: RunResult, home: string): string[] {
   const lines = `${stdout}\n${stderr}`
     .replaceAll(home, 'HOME')
     .split('\n')
@@ -153,8 +153,8 @@ test("the storage tool's output, exit status and files match Apache Kafka's", as
   t.after(() => tools.close());
   for (const [name, scenario] of Object.entries(scenarios)) {
     const [a, b] = [tempDirFor(t), tempDirFor(t)];
-    const theirs = await tell(scenario, (args) => tools.run(storageTool, args), a);
-    assert.deepEqual(await tell(scenario, ours, b), theirs, name);
+    const theirs = await runScenario(scenario, (args) => tools.run(storageTool, args), a);
+    assert.deepEqual(await runScenario(scenario, ours, b), theirs, name);
   }
 });
 
@@ -174,8 +174,8 @@ test("checkpoints with initial controllers have the same records as Apache Kafka
   const voters = `1@127.0.0.1:9093:${directoryId},2@localhost:9095:${otherDirectoryId},3@c.example:9:${clusterId}`;
   const scenario = { calls: [`format -t ${clusterId} -f share.version=1 -I ${voters}`] };
   const [a, b] = [tempDirFor(t), tempDirFor(t)];
-  await tell(scenario, (args) => tools.run(storageTool, args), a);
-  await tell(scenario, ours, b);
+  await runScenario(scenario, (args) => tools.run(storageTool, args), a);
+  await runScenario(scenario, ours, b);
   const name = '__cluster_metadata-0/00000000000000000000-0000000000.checkpoint';
   const theirs = await dump(tools, join(a, 'a', name));
   assert.match(theirs, /isvalid: true/);
@@ -240,7 +240,8 @@ test('the first users are written without their passwords, and an invalid user s
   const home = tempDirFor(t);
   const file = join(home, 'server.properties');
   writeFileSync(file, propertiesText(properties(home, {})));
-  const formatWith = (user: string): Promise<Ran> => ours(['format', '-t', clusterId, '-s', '-c', file, '-S', user]);
+  const formatWith = (user: string): Promise<RunResult> =>
+    ours(['format', '-t', clusterId, '-s', '-c', file, '-S', user]);
   const errors: readonly (readonly [user: string, text: RegExp])[] = [
     ['SCRAM-SHA-1=[name=alice,password=geheim]', /^The add-scram mechanism SCRAM-SHA-1 is not supported/],
     ['SCRAM-SHA-256=[name=alice]', /^You must supply one of 'password' or 'saltedpassword'/],

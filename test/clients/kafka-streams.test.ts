@@ -12,7 +12,7 @@ import { startBroker } from '../../embed/index.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { byLength, isLongRun } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
@@ -40,7 +40,7 @@ class WordCount {
 
   start(): ChildProcess {
     const child = spawn('java', [...javaFlags(), ...this.program]);
-    dieWithUs(child);
+    killOnExit(child);
     this.t.after(() => child.kill('SIGKILL'));
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (this.output += chunk));
     return child;

@@ -11,7 +11,7 @@ import type { ApiKey, RequestOf } from '../../client/api.ts';
 import { KnownBroker } from '../../client/broker.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { ClusterNode, freePlaces, type Place, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, type Place, startAll } from '../support/nodes/cluster.ts';
 import { Kdc, kerberosClient, requireKdc } from '../support/nodes/kdc.ts';
 import { eventually, until, waitTimeoutMs } from '../support/nodes/until.ts';
 
@@ -73,7 +73,7 @@ test('a mixed cluster replicates through re-authentication, ticket expiry and a 
   // Only Millrace nodes read KAFKA_OPTS here, so only their tickets are short-lived.
   process.env.KAFKA_OPTS = `-Djava.security.krb5.conf=${kdc.writeKrb5Conf('short.conf', '3s')}`;
   process.env.MILLRACE_LOG_LEVEL = 'debug';
-  const places = await freePlaces(2);
+  const places = await freeNodePorts(2);
   const nodes = places.map((place) => {
     const properties = {
       ...kdc.nodeProperties(),

@@ -19,14 +19,14 @@ import { connectCaller } from '../../gateway/caller-connections.ts';
 import { damage } from '../fuzz/support/damage.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
 import { encodedString, framed, OldClient } from '../support/clients/old-client.ts';
 import { requestFrame } from '../support/clients/test-connection.ts';
 import { freePort, freePorts } from '../support/nodes/free-port.ts';
 import { hasKdc, Kdc, kerberosClient, krb5Module, realm, requireKdc } from '../support/nodes/kdc.ts';
 import { Millrace, plainProperties, propertiesText, runRefusedMillrace } from '../support/nodes/millrace.ts';
-import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until, untilResponds } from '../support/nodes/until.ts';
@@ -53,7 +53,7 @@ const cached = (cache: string): string => krb5Module(`useTicketCache=true ticket
 const tokenOf = async (name: string) => (await settingsOf(kdc.jaas(name)).authenticate!('localhost')).first();
 
 function doctor(jaas: string, status: number, service?: string): Promise<string> {
-  return new MillraceHere(bootstrap).run(`doctor --command-config ${configOf(jaas, service)}`, status);
+  return new InProcessCli(bootstrap).run(`doctor --command-config ${configOf(jaas, service)}`, status);
 }
 
 function withKdc(title: string, body: (t: TestContext) => Promise<void>): void {
@@ -251,7 +251,7 @@ suite('clients', () => {
     const url = `http://127.0.0.1:${await freePort()}`;
     const args = ['gateway', '--server', bootstrap, '--listen', url, '--command-config', configOf(kdc.jaas('admin'))];
     const gateway = spawn(join(import.meta.dirname, '../../bin/millrace'), args, { stdio: 'ignore' });
-    dieWithUs(gateway);
+    killOnExit(gateway);
     t.after(() => gateway.kill('SIGKILL'));
     await untilResponds(url);
     const headers = { authorization: `Basic ${btoa('alice:alice-secret')}` };
@@ -277,16 +277,16 @@ suite('the server', () => {
   withKdc('corrupt messages never authenticate another principal', async () => {
     const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
     const rounds = byLength(100, 20_000);
-    let refusedCount = 0;
+    let rejectedCount = 0;
     for (let round = 0; round < rounds; round++) {
       const client = await settingsOf(kdc.jaas('alice')).authenticate!('localhost');
       const server = newServer();
       let step = await server.next(round % 2 === 0 ? damage(client.first(), random) : client.first());
       if (step.kind === 'challenge') step = await server.next(damage((await client.next(step.bytes))!, random));
-      if (step.kind === 'refused') refusedCount++;
+      if (step.kind === 'refused') rejectedCount++;
       else assert.equal(step.kind === 'authenticated' && step.session.principal.name, 'alice');
     }
-    assert(refusedCount > rounds * 0.8, `${refusedCount} were refused`);
+    assert(rejectedCount > rounds * 0.8, `${rejectedCount} were refused`);
     assert.match(JSON.stringify(await newServer().next(new Uint8Array(500_000))), /more than 65535 bytes/);
   });
 

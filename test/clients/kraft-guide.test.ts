@@ -63,7 +63,7 @@ function editProperties({ nodeId, home, address, controller }: Host, hosts: read
 }
 
 /** Runs a line of the guide on a host, with the commands in `tools`. */
-async function type(host: Host, line: string, tools = join(root, 'bin')): Promise<string> {
+async function runLine(host: Host, line: string, tools = join(root, 'bin')): Promise<string> {
   const env = { LOG_DIR: join(host.home, 'logs'), TOOLS: tools };
   const { code, stdout, stderr } = await runCommand('/bin/sh', ['-ec', line], { cwd: host.home, env });
   assert.equal(code, 0, `${line}\n${stdout}\n${stderr}`);
@@ -73,7 +73,7 @@ async function type(host: Host, line: string, tools = join(root, 'bin')): Promis
 /** As systemd's Type=forking requires, the command exits with 0 once the node is up, and leaves one process. */
 async function startAll(hosts: readonly Host[]): Promise<void> {
   for (const host of hosts) {
-    await type(host, 'ulimit -n 16384; bin/kafka-server-start.sh -daemon config/kraft/server.properties');
+    await runLine(host, 'ulimit -n 16384; bin/kafka-server-start.sh -daemon config/kraft/server.properties');
     const pid = pidOf(host.home, host.nodeId)!;
     assert.match(readFileSync(`/proc/${pid}/limits`, 'utf8'), /^Max open files +16384 /m);
   }
@@ -85,7 +85,7 @@ async function startAll(hosts: readonly Host[]): Promise<void> {
 
 /** Runs the commands that the guides show for a running cluster. */
 async function useCluster([first, second, third]: readonly Host[], topic: string, tools: string): Promise<void> {
-  const run = (line: string) => type(first!, line, tools);
+  const run = (line: string) => runLine(first!, line, tools);
   const created = await run(
     `$TOOLS/kafka-topics.sh --create --topic ${topic} --partitions 3 --replication-factor 3 --bootstrap-server ${first!.address}`,
   );
@@ -106,9 +106,12 @@ async function useCluster([first, second, third]: readonly Host[], topic: string
 
 test('three nodes are set up and used as the guides describe, and survive the loss of one', async (t) => {
   const hosts = await makeHosts(t);
-  const clusterId = (await type(hosts[0]!, 'bin/kafka-storage.sh random-uuid')).trim();
+  const clusterId = (await runLine(hosts[0]!, 'bin/kafka-storage.sh random-uuid')).trim();
   for (const host of hosts) {
-    const formatted = await type(host, `bin/kafka-storage.sh format -t ${clusterId} -c config/kraft/server.properties`);
+    const formatted = await runLine(
+      host,
+      `bin/kafka-storage.sh format -t ${clusterId} -c config/kraft/server.properties`,
+    );
     assert.match(formatted, /^Formatting .*kraft-combined-logs with metadata\.version 4\.4/m);
   }
   await startAll(hosts);
@@ -119,13 +122,13 @@ test('three nodes are set up and used as the guides describe, and survive the lo
 
   const [first, second, third] = hosts;
   const pid = pidOf(third!.home, third!.nodeId)!;
-  await type(third!, `bin/kafka-server-stop.sh --node-id ${third!.nodeId}`);
+  await runLine(third!, `bin/kafka-server-stop.sh --node-id ${third!.nodeId}`);
   await until(() => !isRunning(pid), 'the third node stops');
-  await type(
+  await runLine(
     first!,
     `echo 'without one' | $TOOLS/kafka-console-producer.sh --topic guide --bootstrap-server ${first!.address}`,
   );
-  const read = await type(
+  const read = await runLine(
     second!,
     `$TOOLS/kafka-console-consumer.sh --topic guide --from-beginning --max-messages 2 --bootstrap-server ${second!.address}`,
   );
@@ -136,12 +139,12 @@ test('three nodes are set up and used as the guides describe, and survive the lo
   const shell = '$TOOLS/kafka-metadata-shell.sh --snapshot';
   const dump = `$TOOLS/kafka-dump-log.sh --cluster-metadata-decoder --skip-record-metadata --files ${log}`;
   const topicRecord = /"type":"TOPIC_RECORD","version":0,"data":\{"name":"guide",/;
-  assert.match(await type(first!, dump), topicRecord);
-  assert.ok((await type(first!, `${shell} ${log} ls /topics`)).split(/\s+/).includes('guide'));
-  const partition = JSON.parse(await type(first!, `${shell} ${log} cat /topics/guide/0/data`));
+  assert.match(await runLine(first!, dump), topicRecord);
+  assert.ok((await runLine(first!, `${shell} ${log} ls /topics`)).split(/\s+/).includes('guide'));
+  const partition = JSON.parse(await runLine(first!, `${shell} ${log} cat /topics/guide/0/data`));
   assert.deepEqual([partition.partitionId, partition.replicas.length], [0, 3]);
   if (apache === null) return;
-  assert.match(await type(third!, dump, apache), topicRecord);
-  assert.match(await type(third!, `${shell} ${log} ls /image/topics/byName`, apache), /\bguide\b/);
-  assert.match(await type(third!, `${shell} ${log} ls /image/topics/byName`), /\bguide\b/);
+  assert.match(await runLine(third!, dump, apache), topicRecord);
+  assert.match(await runLine(third!, `${shell} ${log} ls /image/topics/byName`, apache), /\bguide\b/);
+  assert.match(await runLine(third!, `${shell} ${log} ls /image/topics/byName`), /\bguide\b/);
 });

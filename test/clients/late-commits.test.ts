@@ -10,7 +10,7 @@ import type { OffsetCommitResponse } from '#engine/protocol/generated/offset-com
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
@@ -61,7 +61,7 @@ for (const program of ['millrace', 'apache'] as const) {
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };
     const cluster = await TestCluster.start([controller, broker(coordinator), broker(follower)], t);
     const port = cluster.portOf(coordinator);
-    await eventually(() => isTopicMade(port, 't'), 'the topic');
+    await eventually(() => tryCreateTopic(port, 't'), 'the topic');
     const groupId = await groupOf(cluster);
     await eventually(async () => ((await commit(port, groupId, 1n)) === 0 ? true : undefined), 'a first commit');
     const { pid } = cluster.node(follower);
@@ -93,7 +93,7 @@ for (const program of ['millrace', 'apache'] as const) {
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties: replicated };
     const cluster = await TestCluster.start([controller, ...[coordinator, follower, survivor].map(broker)], t);
     const [port, portAfter] = [cluster.portOf(coordinator), cluster.portOf(survivor)];
-    await eventually(() => isTopicMade(port, 't'), 'the topic');
+    await eventually(() => tryCreateTopic(port, 't'), 'the topic');
     const groupId = await groupOf(cluster);
     await eventually(async () => ((await commit(port, groupId, 1n)) === 0 ? true : undefined), 'a first commit');
     const before = await sizeOf(port);

@@ -12,9 +12,9 @@ import type { MetadataResponse } from '#engine/protocol/generated/metadata-respo
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces, type Place, startAll, startQuorum } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, type Place, startAll, startQuorum } from '../support/nodes/cluster.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
@@ -50,7 +50,7 @@ function fetch(
 
 test('a non-leader returns the same leader hint as Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const [ours, other, apache] = places as [Place, Place, Place];
   const properties = { 'auto.leader.rebalance.enable': 'false' };
   const members = [
@@ -64,8 +64,8 @@ test('a non-leader returns the same leader hint as Apache Kafka', async (t) => {
     [2, 1, 3],
     [2, 3, 1],
   ];
-  await eventually(() => isTopicMade(ours.port, 'led', 2, { replicas }), 'a topic on all');
-  await eventually(() => isTopicMade(ours.port, 'far', 1, { replicas: [[1]] }), 'a topic on one');
+  await eventually(() => tryCreateTopic(ours.port, 'led', 2, { replicas }), 'a topic on all');
+  await eventually(() => tryCreateTopic(ours.port, 'far', 1, { replicas: [[1]] }), 'a topic on one');
   await members[1]!.stop();
   await members[1]!.start();
   const named = new Map<string, Topic>();
@@ -138,7 +138,7 @@ const attempts = 4;
 const stepMs = 30_000;
 
 /** Whether the condition becomes true within `stepMs`. */
-async function inTime(isSo: () => Promise<boolean>): Promise<boolean> {
+async function becomesTrue(isSo: () => Promise<boolean>): Promise<boolean> {
   for (const endMs = performance.now() + stepMs; performance.now() < endMs; await sleep(20))
     if (await isSo()) return true;
   return false;
@@ -185,7 +185,7 @@ async function bothFinish(places: readonly Place[], topic: string, home: string)
         const end = await endOffset(leader, topic);
         return end >= 0 ? end : null;
       }, 'a new leader');
-      if (!(await inTime(async () => (await endOffset(leader, topic)) > before + 3))) return false;
+      if (!(await becomesTrue(async () => (await endOffset(leader, topic)) > before + 3))) return false;
     }
     const [produced, consumed] = await both;
     if (produced.status === 'rejected' || consumed.status === 'rejected') return false;

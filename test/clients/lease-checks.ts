@@ -7,7 +7,7 @@ import type { Lease } from '../../operations/lease/lease.ts';
 import { until } from '../support/nodes/until.ts';
 
 /** Holds the lease as `millrace test` during the work. */
-export async function holding(bootstrap: string, work: (lease: Lease) => Promise<void>): Promise<void> {
+export async function withLease(bootstrap: string, work: (lease: Lease) => Promise<void>): Promise<void> {
   await using client = await connect({ bootstrap });
   const { signal } = new AbortController();
   await clusterLease(client, { holder: thisProcess('test'), waitMs: Infinity, signal, say: () => {} })(work);
@@ -21,7 +21,7 @@ export async function assertExclusive(bootstrap: string): Promise<void> {
     await lease.confirm();
     events.push('end');
   };
-  await Promise.all(Array.from({ length: 4 }, () => holding(bootstrap, work)));
+  await Promise.all(Array.from({ length: 4 }, () => withLease(bootstrap, work)));
   assert.deepEqual(events, Array(4).fill(['begin', 'end']).flat());
   await using client = await connect({ bootstrap });
   await until(async () => (await new ClusterClaims(client).read()).length === 0, 'no claim is left');

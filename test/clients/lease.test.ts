@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
-import { assertExclusive, holding } from './lease-checks.ts';
+import { assertExclusive, withLease } from './lease-checks.ts';
 
 const cluster = await TestCluster.start([{ id: 1 }], { after });
 const bootstrap = cluster.bootstrap();
-const millrace = new MillraceHere(bootstrap);
+const millrace = new InProcessCli(bootstrap);
 
 test('concurrent commands get the lease one at a time', () => assertExclusive(bootstrap));
 
 test('status shows the lease holder, and no node command starts while the lease is held', async () => {
-  await holding(bootstrap, async () => {
+  await withLease(bootstrap, async () => {
     assert.match(
       await millrace.run('status'),
       new RegExp(`is held by \`millrace test\` \\(process ${process.pid} on `),
@@ -29,8 +29,8 @@ test('status shows the lease holder, and no node command starts while the lease 
 });
 
 test('the lease survives a restart of the only node, and a waiting command gets it only afterwards', async () => {
-  let waiting: ReturnType<MillraceHere['begin']> | undefined;
-  await holding(bootstrap, async (lease) => {
+  let waiting: ReturnType<InProcessCli['begin']> | undefined;
+  await withLease(bootstrap, async (lease) => {
     waiting = millrace.begin('node add 1 --no-fill');
     await until(() => waiting!.printed.text.includes('holds it'), 'the second command waits');
     await cluster.node(1).stop();

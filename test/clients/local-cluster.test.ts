@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { createTopic } from '../support/clients/calls.ts';
 import { ClusterClient, NoResponse } from '../support/clients/cluster-client.ts';
 import { freeRange } from '../support/nodes/free-port.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -21,7 +21,7 @@ class Terminal {
   constructor(args: readonly string[]) {
     const child = spawn(process.execPath, [entry, 'cluster', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
-    dieWithUs(child);
+    killOnExit(child);
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (chunk) => {
         this.output += String(chunk);

@@ -35,7 +35,7 @@ async function dump(file: string): Promise<string> {
 }
 
 /** Removes what differs between runs: timestamps, checksums and random IDs. */
-function withoutChance(text: string): string {
+function withoutVolatileFields(text: string): string {
   return text
     .replace(/^Dumping .*$/gm, '')
     .replace(/CreateTime: \d+/g, 'CreateTime: T')
@@ -85,7 +85,10 @@ async function compareFormats(t: TestContext, release: KafkaRelease, level: numb
   assert.deepEqual(list(ours), list(theirs));
   assert.deepEqual(list(ourSecond), list(theirSecond));
   for (const name of list(ours).filter((each) => each.endsWith('.checkpoint'))) {
-    assert.equal(withoutChance(await dump(join(ours, name))), withoutChance(await dump(join(theirs, name))));
+    assert.equal(
+      withoutVolatileFields(await dump(join(ours, name))),
+      withoutVolatileFields(await dump(join(theirs, name))),
+    );
   }
   const keys = (directory: string): string[] =>
     readFileSync(join(directory, 'meta.properties'), 'utf8')

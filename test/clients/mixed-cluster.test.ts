@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type KafkaRelease, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { createTopic, isTopicMade, metadata, requestTopic } from '../support/clients/calls.ts';
+import { createTopic, metadata, requestTopic, tryCreateTopic } from '../support/clients/calls.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { leaderOfQuorum } from '../support/clients/quorum-calls.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
-function peersAreThere(t: TestContext, release: KafkaRelease): boolean {
+function requirePeers(t: TestContext, release: KafkaRelease): boolean {
   return requireApacheKafka(t, release) && requireKcat(t);
 }
 
@@ -52,7 +52,7 @@ const pairs = [
 
 for (const [controller, broker, release] of pairs) {
   test(`a dedicated ${controller} controller works with ${broker} and mixed brokers (${release} release)`, async (t) => {
-    if (!peersAreThere(t, release)) return;
+    if (!requirePeers(t, release)) return;
     const properties = { 'offsets.topic.replication.factor': '1' };
     const members: Member[] = [
       { id: 1, of: controller, release, roles: 'controller' },
@@ -69,7 +69,7 @@ for (const [controller, broker, release] of pairs) {
 /** ./mixed-nodes.test.ts covers the newest release. */
 test('in a quorum with two nodes of the previous release, every broker serves before and after a controller failover', async (t) => {
   const release = 'previous';
-  if (!peersAreThere(t, release)) return;
+  if (!requirePeers(t, release)) return;
   const properties = { 'min.insync.replicas': '2' };
   const programs = ['millrace', 'apache', 'apache'] as const;
   const members = programs.map((of, index): Member => ({ id: index + 1, of, release, properties }));
@@ -80,7 +80,7 @@ test('in a quorum with two nodes of the previous release, every broker serves be
   const left = [1, 2, 3].filter((id) => id !== dead);
   for (const id of left) {
     const name = `without-${dead}-by-${id}`;
-    await eventually(() => isTopicMade(cluster.portOf(id), name, 3, { replicas: 2 }), `a topic is made by ${id}`);
+    await eventually(() => tryCreateTopic(cluster.portOf(id), name, 3, { replicas: 2 }), `a topic is made by ${id}`);
   }
   assert.ok(left.includes(await leaderOfQuorum(cluster.portOf(left[0]))));
   for (const id of left) await produce(cluster.bootstrap(left[0]), `made-by-${id}`, 'three\n');

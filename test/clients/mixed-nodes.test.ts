@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { isTopicMade, listTopics, metadata, NodeClient } from '../support/clients/calls.ts';
+import { listTopics, metadata, NodeClient, tryCreateTopic } from '../support/clients/calls.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
 import { callOnce, TestConnection } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const topic = 'shared';
@@ -73,16 +73,16 @@ async function consume(nodes: Nodes): Promise<string[]> {
 }
 
 /** Creates a topic through each node, and waits until all nodes know it. */
-async function makeTopics(nodes: Nodes, prefix: string): Promise<string[]> {
+async function createTopics(nodes: Nodes, prefix: string): Promise<string[]> {
   const names = placesOf(nodes).map(({ id }) => `${prefix}-by-${id}`);
   for (const [at, { port }] of placesOf(nodes).entries()) {
-    await eventually(() => isTopicMade(port, names[at]), names[at]);
+    await eventually(() => tryCreateTopic(port, names[at]), names[at]);
   }
-  await knowTopics(nodes, names);
+  await untilTopicsKnown(nodes, names);
   return names;
 }
 
-async function knowTopics(nodes: Nodes, names: readonly string[]): Promise<void> {
+async function untilTopicsKnown(nodes: Nodes, names: readonly string[]): Promise<void> {
   for (const { id, port } of placesOf(nodes)) {
     await eventually(async () => {
       const topics = await listTopics(port);
@@ -105,7 +105,7 @@ async function startFirst(t: TestContext, [first, ...others]: Nodes): Promise<vo
 
 async function spreadLeaders(nodes: Nodes): Promise<void> {
   await eventually(
-    () => isTopicMade(nodes[0].place.port, topic, partitions, { replicas: 3 }),
+    () => tryCreateTopic(nodes[0].place.port, topic, partitions, { replicas: 3 }),
     'three brokers, a topic',
   );
   await allInSync(nodes);
@@ -119,7 +119,7 @@ async function spreadLeaders(nodes: Nodes): Promise<void> {
 }
 
 /** Stops one node, checks that the others take over, and then lets it restart and catch up. */
-async function outlive(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>): Promise<string[]> {
+async function checkNodeLoss(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>): Promise<string[]> {
   const { id } = gone.place;
   const before = await leaderOf(placesOf(nodes));
   const others = nodes.filter((node) => node !== gone);
@@ -132,7 +132,7 @@ async function outlive(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>
   const next = await leaderOf(placesOf(others));
   assert.notEqual(next.leaderId, id);
   if (before.leaderId === id) assert.ok(next.leaderEpoch > before.leaderEpoch);
-  const names = await makeTopics(others, `without-${id}`);
+  const names = await createTopics(others, `without-${id}`);
   await setMinInsync(others[0], '2');
   const written = await produce(others, `without-${id}`, 100);
   await gone.start();
@@ -141,13 +141,13 @@ async function outlive(nodes: Nodes, gone: ClusterNode, end: () => Promise<void>
     return ends.get(id)! >= highWatermark;
   }, `node ${id} has all`);
   await allInSync(nodes);
-  await knowTopics([gone], names);
+  await untilTopicsKnown([gone], names);
   return written;
 }
 
 async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
   await startFirst(t, nodes);
-  await makeTopics(nodes, 'first');
+  await createTopics(nodes, 'first');
   await spreadLeaders(nodes);
   const written: string[] = [];
   // Use each broker as the bootstrap server.
@@ -160,7 +160,7 @@ async function scenario(t: TestContext, nodes: Nodes): Promise<void> {
       left.findIndex(({ place }) => place.id === leaderId),
     );
     const [gone] = left.splice(at, 1);
-    written.push(...(await outlive(nodes, gone, () => (left.length === 1 ? gone.stop() : gone.kill()))));
+    written.push(...(await checkNodeLoss(nodes, gone, () => (left.length === 1 ? gone.stop() : gone.kill()))));
   }
   written.push(...(await produce(nodes, 'last', 50)));
   written.sort();
@@ -191,7 +191,7 @@ const longTimeouts = {
 
 test('one Millrace and two Apache Kafka nodes each lead, follow, stop and return with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   await scenario(t, [
     new ClusterNode(places[0], places, { properties }),
     new ClusterNode(places[1], places, { of: 'apache', properties: longTimeouts }),
@@ -201,7 +201,7 @@ test('one Millrace and two Apache Kafka nodes each lead, follow, stop and return
 
 test('one Apache Kafka and two Millrace nodes each lead, follow, stop and return with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   await scenario(t, [
     new ClusterNode(places[0], places, { of: 'apache', properties }),
     new ClusterNode(places[1], places, { properties: longTimeouts }),

@@ -10,7 +10,7 @@ import type { ShareFetchResponse } from '#engine/protocol/generated/share-fetch-
 import type { ShareGroupDescribeResponse } from '#engine/protocol/generated/share-group-describe-response.js';
 import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { isTopicMade, NodeClient } from '../support/clients/calls.ts';
+import { NodeClient, tryCreateTopic } from '../support/clients/calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { eventually, until } from '../support/nodes/until.ts';
@@ -112,7 +112,7 @@ test("each kind of broker uses the other's share coordinator, and takes over its
   const [theirPort, ourPort] = [cluster.portOf(apache), cluster.portOf(ours)];
   const placed = { [offsetsTopic]: [[ours, apache]], [stateTopic]: [[apache, ours]], [topicName]: [[apache], [ours]] };
   for (const [name, replicas] of Object.entries(placed))
-    await eventually(() => isTopicMade(theirPort, name, 1, { replicas }), name);
+    await eventually(() => tryCreateTopic(theirPort, name, 1, { replicas }), name);
   await cluster.informed();
   const clients = [await NodeClient.connect(theirPort, t), await NodeClient.connect(ourPort, t)];
   const { topicId } = (await clients[1].metadata(topicName)).topics[0];

@@ -22,7 +22,7 @@ const [ours, apache] = [1, 2];
 const { remoteMetadataTopic } = records;
 
 /** The first replica leads. */
-async function place(client: Client, topic: string, replicas: readonly number[]): Promise<void> {
+async function reassignTo(client: Client, topic: string, replicas: readonly number[]): Promise<void> {
   assert.deepEqual(await alterReassignments(client, [{ topic, partition: 0, replicas }], true), []);
   await until(async () => {
     const election = { electionType: 0, topicPartitions: [{ topic, partitions: [0] }], timeoutMs: 10_000 };
@@ -96,9 +96,9 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   // A broker that regains the partition must start from the segments that the other broker tiered.
   const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
   for (const replicas of turns.slice(0, byLength(3, turns.length))) {
-    await place(client, 'shared', replicas);
+    await reassignTo(client, 'shared', replicas);
     await topic.write(500);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
     await topic.assertReadable();
     t.diagnostic(`${topic.writtenCount} records are read from the tier by broker ${replicas[0]}`);
   }
@@ -110,7 +110,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
     [byLength(ours, apache), byLength(700, 1200)],
     [byLength(apache, ours), byLength(1200, 2200)],
   ]) {
-    await place(client, 'shared', [leader, 3 - leader]);
+    await reassignTo(client, 'shared', [leader, 3 - leader]);
     await client.admin.deleteRecords([{ topic: 'shared', partition: 0, offset }]);
     await topic.tidy((segments) => segments[0].endOffset >= offset);
     await topic.assertReadable(offset);
@@ -125,17 +125,17 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   const [{ offset }] = await client.admin.offsets([{ ...home, at: 'latest' }]);
   await writeRemoteEvents(client, segments.flatMap(records.finishedEvents));
   await client.admin.deleteRecords([{ ...home, offset }]);
-  await place(client, 'shared', [apache, ours]);
+  await reassignTo(client, 'shared', [apache, ours]);
   await topic.assertReadable(2200);
   await cluster.node(apache).stop();
   await cluster.node(apache).start();
-  await place(client, 'shared', [apache, ours]);
+  await reassignTo(client, 'shared', [apache, ours]);
   const errors = await readAfterStart(topic, 2200);
   t.diagnostic(`Apache Kafka refused ${errors} reads after its start`);
 
-  await place(client, 'shared', [ours, apache]);
+  await reassignTo(client, 'shared', [ours, apache]);
   await topic.write(10);
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   await client.admin.deleteTopic('shared');
   await topic.tidy((left) => left.length === 0);
 });

@@ -9,7 +9,7 @@ import type { EndTxnResponse } from '#engine/protocol/generated/end-txn-response
 import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
@@ -21,7 +21,7 @@ const name = 'in-a-transaction';
 
 /** A topic of one partition, led by `broker`. */
 async function createOn(port: number, topic: string, broker: number): Promise<void> {
-  await eventually(() => isTopicMade(port, topic, 1, { replicas: [[broker]] }), topic);
+  await eventually(() => tryCreateTopic(port, topic, 1, { replicas: [[broker]] }), topic);
 }
 
 test('a transaction coordinated by Apache Kafka completes on a partition that Millrace leads', async (t) => {

@@ -5,9 +5,9 @@ import { run as metadataQuorum } from '../../cli/kafka/kafka-metadata-quorum.ts'
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';
-import { isTopicMade, listTopics } from '../support/clients/calls.ts';
+import { listTopics, tryCreateTopic } from '../support/clients/calls.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
-import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 type Program = 'millrace' | 'apache';
@@ -22,7 +22,7 @@ async function makeNodes(
   programs: Three<Program>,
   more: Readonly<Record<string, string>> = {},
 ): Promise<Three<ClusterNode>> {
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   // The long timeout keeps a slow leader in place until it is removed.
   const properties = { 'controller.quorum.fetch.timeout.ms': '6000', ...more };
   const nodes = places.map(
@@ -53,7 +53,7 @@ async function scenario(t: TestContext, programs: Three<Program>): Promise<void>
     await tools.output(tool.metadataQuorum, args);
     const { ends } = await leaderOf(places);
     assert.equal(ends.size, count);
-    await eventually(() => isTopicMade(port, `with-${count}`), 'a topic');
+    await eventually(() => tryCreateTopic(port, `with-${count}`), 'a topic');
   }
   assert.equal((await leaderOf(places)).leaderId, 1);
   const removed = ['--controller-id', '1', '--controller-directory-id', first.directoryId];
@@ -63,7 +63,7 @@ async function scenario(t: TestContext, programs: Three<Program>): Promise<void>
     return leaderId !== 1 && ends.size === 2 && observers.includes(1);
   }, 'another leader, and the first observes');
   const last = places.map(({ id }) => `without-the-first-${id}`);
-  for (const [at, { port }] of places.entries()) await eventually(() => isTopicMade(port, last[at]), 'a topic');
+  for (const [at, { port }] of places.entries()) await eventually(() => tryCreateTopic(port, last[at]), 'a topic');
   for (const { id, port } of places) {
     await eventually(async () => {
       const topics = await listTopics(port);
@@ -83,7 +83,7 @@ test('a standalone Millrace controller adds two Apache Kafka voters, and removes
 });
 
 /** The others auto-join the first node, and the second rejoins after losing its disk. */
-async function joinByThemselves(t: TestContext, programs: Three<Program>): Promise<void> {
+async function checkAutoJoin(t: TestContext, programs: Three<Program>): Promise<void> {
   const members = await makeNodes(t, programs, { 'controller.quorum.auto.join.enable': 'true' });
   const [first, second, third] = members;
   const votes = ({ place, directoryId }: ClusterNode): Promise<unknown> =>
@@ -106,10 +106,10 @@ async function joinByThemselves(t: TestContext, programs: Three<Program>): Promi
 
 test('controllers auto-join an Apache Kafka quorum, and rejoin after losing their disk', async (t) => {
   if (!requireApacheKafka(t)) return;
-  await joinByThemselves(t, ['apache', 'millrace', 'millrace']);
+  await checkAutoJoin(t, ['apache', 'millrace', 'millrace']);
 });
 
 test('Apache Kafka controllers auto-join a Millrace quorum, and rejoin after losing their disk', async (t) => {
   if (!requireApacheKafka(t)) return;
-  await joinByThemselves(t, ['millrace', 'apache', 'millrace']);
+  await checkAutoJoin(t, ['millrace', 'apache', 'millrace']);
 });

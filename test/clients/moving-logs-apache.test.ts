@@ -73,7 +73,7 @@ async function listUnused(client: NodeClient): Promise<[directories: number, siz
   }, 'all four are listed');
 }
 
-function isMovedTo(client: NodeClient, path: string): Promise<true> {
+function untilMovedTo(client: NodeClient, path: string): Promise<true> {
   return eventually(async () => {
     const { current, future } = await client.placeOf('t', 0);
     return current === path && future === null;
@@ -108,12 +108,12 @@ test("invalid moves get Apache Kafka's errors, and Millrace finishes a move that
   const [node, ours] = await startOurs(t, properties);
   assert.deepEqual(await ours.placeOf('t', 0), { current: from, future: to });
   assert.equal(await ours.setBrokerConfig(throttle, '100000000'), 0);
-  await isMovedTo(ours, to);
+  await untilMovedTo(ours, to);
   assert.equal((await ours.read('t')).length, 600);
   await fill(ours, 't', 5);
   // Move the log back using only Millrace.
   assert.deepEqual(await ours.moveLogs(from, 't', [0]), [0]);
-  await isMovedTo(ours, from);
+  await untilMovedTo(ours, from);
   await node.stop();
 
   const again = await startApacheKafka({ properties, format: false });

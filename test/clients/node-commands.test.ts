@@ -13,7 +13,7 @@ import { describeConfigs, resourceType } from '../../client/describe-configs.ts'
 import { describeMembers } from '../../client/quorum.ts';
 import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { isLongRun, longTest } from '../support/nodes/run-length.ts';
@@ -47,7 +47,7 @@ function supervise(t: TestContext, cluster: TestCluster) {
   return { done, stopWith: flag('stop'), startWith: flag('start') };
 }
 
-async function assertAllThere(millrace: MillraceHere, writer: SteadyWriter): Promise<void> {
+async function assertNoRecordLost(millrace: InProcessCli, writer: SteadyWriter): Promise<void> {
   await writer.stop();
   const found = new Set((await millrace.run('consume orders')).split('\n'));
   assert.deepEqual([writer.failures, writer.acknowledged.filter((value) => !found.has(value))], [[], []]);
@@ -67,7 +67,7 @@ longTest("Apache Kafka's brokers are measured, throttled, filled and drained", a
   ] as const;
   const cluster = await TestCluster.start(members, t);
   const { stopWith } = supervise(t, cluster);
-  const millrace = new MillraceHere(cluster.bootstrap(1));
+  const millrace = new InProcessCli(cluster.bootstrap(1));
   await using client = await connect({ bootstrap: cluster.bootstrap(1) });
   await until(async () => (await client.admin.nodes()).length === 2);
   await client.admin.createTopic({ name: 'orders', partitions: 4, replicationFactor: 1 });
@@ -113,7 +113,7 @@ longTest("Apache Kafka's brokers are measured, throttled, filled and drained", a
     configs.flat().filter(({ name, value }) => name.includes('throttled') && value),
     [],
   );
-  await assertAllThere(millrace, writer);
+  await assertNoRecordLost(millrace, writer);
 });
 
 test('under a supervisor, voters are restarted in turn, replaced, and removed whether or not they are running', async (t) => {
@@ -122,7 +122,7 @@ test('under a supervisor, voters are restarted in turn, replaced, and removed wh
   const members = [1, 2, 3, 4, 5].map((id) => ({ id, properties, roles: roles(id) }) as const);
   const cluster = await TestCluster.start(members, t, ['--initial-controllers']);
   const { done, stopWith, startWith } = supervise(t, cluster);
-  const millrace = new MillraceHere(cluster.bootstrap());
+  const millrace = new InProcessCli(cluster.bootstrap());
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
@@ -169,5 +169,5 @@ test('under a supervisor, voters are restarted in turn, replaced, and removed wh
     partitions.map(({ inSyncReplicas }) => inSyncReplicas.toSorted()),
     Array(8).fill([1, 2, 3]),
   );
-  await assertAllThere(millrace, writer);
+  await assertNoRecordLost(millrace, writer);
 });

@@ -5,7 +5,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type Client, connect } from '../../client/client.ts';
 import { KafkaError } from '../../client/errors.ts';
-import type { ReadRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '../../client/read-records.ts';
 import type { RecordReader } from '../../client/reader.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath } from '../support/apache/apache-kafka.ts';
@@ -18,8 +18,8 @@ const small = {
   'offsets.topic.replication.factor': '1',
   'group.initial.rebalance.delay.ms': '0',
 };
-async function readCount(reader: RecordReader, count: number): Promise<ReadRecord[]> {
-  const records: ReadRecord[] = [];
+async function readCount(reader: RecordReader, count: number): Promise<ConsumerRecord[]> {
+  const records: ConsumerRecord[] = [];
   await until(async () => {
     records.push(...(await reader.read()));
     return records.length >= count;

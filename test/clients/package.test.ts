@@ -16,7 +16,7 @@ import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { MockAws } from '../support/nodes/mock-aws.ts';
 import { copySources, type Installation, installPackage, packedPackage, run } from '../support/nodes/packed-package.ts';
-import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { nodeRelease, nodeReleases } from './node-release.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -25,10 +25,10 @@ const maxInstalledBytes = 20_000_000;
 /**
  * Starts the installed broker, creates a topic with its scripts, restores the topic from a backup, and reads a record.
  */
-async function serve({ directory, env }: Installation): Promise<void> {
+async function checkStandalone({ directory, env }: Installation): Promise<void> {
   const parameters = ['start', '--port', '0', '--json'];
   const node = spawn(join(directory, 'node_modules/.bin/millrace'), parameters, { cwd: directory, env });
-  dieWithUs(node);
+  killOnExit(node);
   const [line] = (await once(createInterface(node.stdout), 'line')) as [string];
   const { bootstrap } = JSON.parse(line) as { bootstrap: string };
   const script = join(directory, 'node_modules/millrace/bin/kafka-topics.sh');
@@ -77,7 +77,7 @@ async function readWithKafkaJs(bootstrap: string): Promise<void> {
 }
 
 /** Starts an embedded broker, loading the package with both `import` and `require`. */
-function embed({ directory, env }: Installation): void {
+function checkEmbedded({ directory, env }: Installation): void {
   const use = `startBroker({ topics: ['a'] }).then(async (broker) => {
     console.log(/^127\\.0\\.0\\.1:\\d+$/.test(broker.address));
     await broker[Symbol.asyncDispose]();
@@ -88,7 +88,7 @@ function embed({ directory, env }: Installation): void {
 }
 
 /** Runs queue workers, which must decompress records with the package's bundled codecs. */
-function workOffQueue({ directory, env }: Installation): void {
+function checkQueueWorker({ directory, env }: Installation): void {
   const use = `import { execFileSync } from 'node:child_process';
     import { startBroker } from 'millrace';
     import { openQueue, UnrecoverableError } from 'millrace/queue';
@@ -114,7 +114,7 @@ function workOffQueue({ directory, env }: Installation): void {
 const installations = new Map<string, Installation>();
 
 /** Installs the tarball once for each Node executable. */
-function installedBy(node: string): Installation {
+function installationFor(node: string): Installation {
   const installation = installations.get(node) ?? installPackage(packedPackage(), node);
   installations.set(node, installation);
   return installation;
@@ -132,16 +132,16 @@ describe('the npm tarball', () => {
 
   for (const major of Object.keys(nodeReleases).map(Number) as (keyof typeof nodeReleases)[]) {
     test(`runs standalone and embedded on Node ${major}, installed without a compiler`, async () => {
-      const installation = installedBy(nodeRelease(major));
-      await serve(installation);
-      embed(installation);
-      workOffQueue(installation);
+      const installation = installationFor(nodeRelease(major));
+      await checkStandalone(installation);
+      checkEmbedded(installation);
+      checkQueueWorker(installation);
     });
   }
 
   test('measures its own broker against Apache Kafka with `millrace bench`', async (t) => {
     if (!requireApacheKafka(t)) return;
-    const { directory, env } = installedBy(process.execPath);
+    const { directory, env } = installationFor(process.execPath);
     const apache = await startApacheKafka({ properties: { 'log.segment.delete.delay.ms': '0' } });
     t.after(() => apache.kill());
     const words = `bench --against ${apache.bootstrap} --seconds 0.1 --rounds 1 --warm-up 0 --max-disk 50MB --out run`;
@@ -159,7 +159,7 @@ describe('the npm tarball', () => {
   });
 
   test('is small, has no sources, and includes types for ESM and CommonJS', () => {
-    const { directory } = installedBy(process.execPath);
+    const { directory } = installationFor(process.execPath);
     const files = globSync('node_modules/**/*', { cwd: directory });
     const bytes = files.reduce((sum, file) => sum + statSync(join(directory, file)).size, 0);
     assert.ok(bytes < maxInstalledBytes, `${bytes} bytes are installed`);
@@ -180,7 +180,7 @@ describe('the npm tarball', () => {
   });
 
   test("has a queue that works in an application's ES module bundle", async () => {
-    const { directory, env } = installedBy(process.execPath);
+    const { directory, env } = installationFor(process.execPath);
     await using broker = await startBroker({ topics: ['jobs'] });
     const contents = `import { openQueue } from 'millrace/queue';
       await using queue = await openQueue({ brokers: '${broker.address}', topic: 'jobs', group: 'workers' });
@@ -192,7 +192,7 @@ describe('the npm tarball', () => {
   });
 
   test("loads AWS's credential provider", async (t) => {
-    const { directory } = installedBy(process.execPath);
+    const { directory } = installationFor(process.execPath);
     const aws = await MockAws.start(t);
     const words = [join(directory, 'node_modules/.bin/millrace'), 'backup', 'list', '--from', 's3://bucket'];
     const { stdout, stderr } = await runCommand(process.execPath, words, { cwd: directory, env: aws.taskWithRole() });
@@ -200,7 +200,7 @@ describe('the npm tarball', () => {
   });
 
   test('reports the required Node version when imported by an older one', () => {
-    const { directory, env } = installedBy(process.execPath);
+    const { directory, env } = installationFor(process.execPath);
     const old = "Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.1.0' } });";
     writeFileSync(join(directory, 'old.mjs'), `${old}\nawait import('millrace');\n`);
     assert.throws(() => run('node', ['old.mjs'], directory, env), /Error: millrace: Node 24\.\d+ or newer is needed/);
@@ -208,5 +208,5 @@ describe('the npm tarball', () => {
 });
 
 test('installing from the repository URL also yields a broker', async () => {
-  await serve(installPackage(`git+file://${root}`, process.execPath));
+  await checkStandalone(installPackage(`git+file://${root}`, process.execPath));
 });

@@ -40,14 +40,14 @@ function json(name: string, content: object): string {
   return file;
 }
 
-interface Placed {
+interface Placement {
   readonly leader: string;
   readonly replicas: string;
   /** Sorted by broker ID. */
   readonly isr: string;
 }
 
-async function placed(topic: string): Promise<Placed[]> {
+async function placementOf(topic: string): Promise<Placement[]> {
   const shown = await run(tool.topics, '--describe', '--topic', topic);
   return [...shown.matchAll(/Leader: (\S+)\s+Replicas: (\S+)\s+Isr: (\S*)/g)].map(([, leader, replicas, isr]) => ({
     leader: leader!,
@@ -56,10 +56,10 @@ async function placed(topic: string): Promise<Placed[]> {
   }));
 }
 
-function untilPlaced(topic: string, ...expected: Placed[]): Promise<true> {
+function untilPlaced(topic: string, ...expected: Placement[]): Promise<true> {
   return eventually(
     async () => {
-      const found = await placed(topic);
+      const found = await placementOf(topic);
       return JSON.stringify(found) === JSON.stringify(expected) ? true : undefined;
     },
     `${topic} as ${JSON.stringify(expected)}`,
@@ -94,7 +94,7 @@ test('kafka-reassign-partitions proposes and executes a move, and cancels one th
   await run(tool.reassignPartitions, ...file, '--execute');
   const expected = plan.partitions.map(({ replicas }) => `${replicas.join(',')} in sync 2,3`);
   await eventually(async () => {
-    const found = await placed('moved');
+    const found = await placementOf('moved');
     return found.map(({ replicas, isr }) => `${replicas} in sync ${isr}`).join() === expected.join() ? true : undefined;
   }, expected.join());
   assert.match(
@@ -143,7 +143,7 @@ test('kafka-leader-election runs an unclean election on request, and then a pref
   await cluster.node(1).kill();
   await cluster.node(2).start();
   await untilPlaced(topic, { leader: 'none', replicas: '1,2', isr: '' }).catch(async (error: unknown) => {
-    throw new Error(JSON.stringify(await placed(topic)), { cause: error });
+    throw new Error(JSON.stringify(await placementOf(topic)), { cause: error });
   });
   const one = ['--topic', topic, '--partition', '0'];
   const preferred = ['--bootstrap-server', cluster.bootstrap(), '--election-type', 'PREFERRED', ...one];

@@ -1,21 +1,21 @@
 /** Simulates hosts as network namespaces connected to one isolated switch. */
 import assert from 'node:assert/strict';
 import { runCommand } from '../support/nodes/run-command.ts';
-import { type Ending, StartedProgram } from './shipped/started-program.ts';
+import { type CleanupScope, StartedProgram } from './shipped/started-program.ts';
 
 /** The host number of the switch, where clients run. */
 export const switchNumber = 254;
 
 export class PrivateNetwork {
-  private readonly t: Ending;
+  private readonly t: CleanupScope;
   private readonly pids = new Map<number, number>();
 
-  private constructor(t: Ending) {
+  private constructor(t: CleanupScope) {
     this.t = t;
   }
 
   /** @param hosts the last octet of each host's address. */
-  static async make(t: Ending, hosts: readonly number[]): Promise<PrivateNetwork> {
+  static async make(t: CleanupScope, hosts: readonly number[]): Promise<PrivateNetwork> {
     const network = new PrivateNetwork(t);
     await network.add(switchNumber, ['ip link add name eth0 type bridge']);
     const ofSwitch = `/proc/${network.pids.get(switchNumber)}/ns/net`;
@@ -45,7 +45,7 @@ export class PrivateNetwork {
     return stdout;
   }
 
-  async setCable(host: number, state: 'up' | 'down'): Promise<void> {
+  async setLinkState(host: number, state: 'up' | 'down'): Promise<void> {
     await this.run(['ip', 'link', 'set', `cable${host}`, state]);
   }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { startBroker } from '../../embed/index.ts';
 import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -21,7 +21,7 @@ function blocks(language: string): string[] {
 /** Runs a worker until its work is done, then presses Ctrl-C. Returns its lines and its exit status. */
 async function work(program: string, args: readonly string[], isDone: (lines: string[]) => Promise<boolean>) {
   const worker = spawn(program, args);
-  dieWithUs(worker);
+  killOnExit(worker);
   const ended = once(worker, 'close');
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) worker[name].on('data', (text) => (output[name] += text));

@@ -234,19 +234,19 @@ const voters: readonly Case[] = [
 ];
 
 /** Every error code, leader and epoch of a response, in order. */
-function essence(response: unknown, found: string[] = []): string[] {
-  if (Array.isArray(response)) for (const each of response) essence(each, found);
+function summarize(response: unknown, found: string[] = []): string[] {
+  if (Array.isArray(response)) for (const each of response) summarize(each, found);
   else if (typeof response === 'object' && response !== null && !(response instanceof Uint8Array)) {
     for (const [key, value] of Object.entries(response)) {
       const isTold = ['errorCode', 'leaderId', 'leaderEpoch', 'voteGranted'].includes(key);
       if (isTold) found.push(`${key}=${String(value)}`);
-      else essence(value, found);
+      else summarize(value, found);
     }
   }
   return found;
 }
 
-async function respondsTo(port: number, directory: string, cases: readonly Case[]): Promise<Map<string, string>> {
+async function responsesOf(port: number, directory: string, cases: readonly Case[]): Promise<Map<string, string>> {
   const properties = readFileSync(join(directory, 'meta.properties'), 'utf8');
   const directoryId = /directory\.id=(.*)/.exec(properties)![1]!;
   const clusterId = /cluster\.id=(.*)/.exec(properties)![1]!;
@@ -254,7 +254,7 @@ async function respondsTo(port: number, directory: string, cases: readonly Case[
   for (const [what, key, version, message] of cases) {
     const client = await TestConnection.connect(port);
     try {
-      found.set(what, essence(await client.call(key, version, { clusterId, ...message(directoryId) })).join(' '));
+      found.set(what, summarize(await client.call(key, version, { clusterId, ...message(directoryId) })).join(' '));
     } catch (error) {
       found.set(what, (error as Error).name);
     } finally {
@@ -270,15 +270,15 @@ test("a single-node quorum responds like Apache Kafka's", async (t) => {
   t.after(() => apache.stop());
   const ours = await startMillrace({}, t);
   const cases = [...votes, ...epochs, ...fetches, ...voters];
-  const expected = await respondsTo(apache.controllerPort, apache.logDirectory, cases);
-  const actual = await respondsTo(ours.controllerPort, ours.directory, cases);
+  const expected = await responsesOf(apache.controllerPort, apache.logDirectory, cases);
+  const actual = await responsesOf(ours.controllerPort, ours.directory, cases);
   assert.deepEqual(Object.fromEntries(actual), Object.fromEntries(expected));
 });
 
 /** Apache Kafka returns UNKNOWN_SERVER_ERROR for all of these, because it fails to encode the intended errors. */
 test('an unavailable snapshot is rejected with a specific error code', async (t) => {
   const ours = await startMillrace({}, t);
-  const found = await respondsTo(ours.controllerPort, ours.directory, snapshots);
+  const found = await responsesOf(ours.controllerPort, ours.directory, snapshots);
   assert.deepEqual(
     [...found.values()].map((response) => /errorCode=(\d+)(?: errorCode=(\d+))?/.exec(response)!.slice(1, 3)),
     [

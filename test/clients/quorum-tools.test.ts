@@ -7,9 +7,9 @@ import { run as millrace } from '../../cli/millrace/main.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { describeQuorum, leaderOf } from '../support/clients/quorum-calls.ts';
-import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, startAll } from '../support/nodes/cluster.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -22,7 +22,7 @@ async function startDynamic(
   joining: Readonly<Record<string, string>>,
   all: Readonly<Record<string, string>> = {},
 ): Promise<ClusterNode[]> {
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const nodes = places.map((place, at) => {
     const properties = at === 0 ? all : { ...all, ...joining };
     return new ClusterNode(place, places, { hasVotersInLog: true, properties });
@@ -74,7 +74,7 @@ test('kafka-metadata-quorum describes our quorum, and adds and removes its contr
     const { leaderId, ends, observers } = await leaderOf(places);
     return leaderId !== 1 && ends.size === 2 && observers.includes(1) ? true : null;
   }, 'another leader');
-  await eventually(() => isTopicMade(first.place.port, 'by-the-removed'), 'a topic');
+  await eventually(() => tryCreateTopic(first.place.port, 'by-the-removed'), 'a topic');
 });
 
 test('auto-joining controllers become voters, and the quorum survives the loss of the first', async (t) => {
@@ -82,9 +82,9 @@ test('auto-joining controllers become voters, and the quorum survives the loss o
   const places = nodes.map(({ place }) => place);
   await eventually(async () => ((await leaderOf(places)).ends.size === 3 ? true : null), 'three voters');
   // Once the topic is committed, the earlier voter changes are also replicated beyond the first node.
-  await eventually(() => isTopicMade(places[0]!.port, 'before'), 'a first topic');
+  await eventually(() => tryCreateTopic(places[0]!.port, 'before'), 'a first topic');
   await nodes[0]!.running.kill();
-  await eventually(() => isTopicMade(places[1]!.port, 'after'), 'a topic');
+  await eventually(() => tryCreateTopic(places[1]!.port, 'after'), 'a topic');
   assert.equal((await describeQuorum(places[1]!.controllerPort).then((view) => view?.leaderId ?? 0)) === 1, false);
 });
 

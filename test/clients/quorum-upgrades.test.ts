@@ -6,10 +6,10 @@ import type { ApiVersionsResponse } from '#engine/protocol/generated/api-version
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, type ToolResult, tool } from '../support/apache/apache-tools.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces, type Place, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, type Place, startAll } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const tools = new ApacheTools();
@@ -37,7 +37,7 @@ async function kraftVersionAt({ port }: Place): Promise<number> {
   return finalizedFeatures.find(({ name }) => name === 'kraft.version')?.maxVersionLevel ?? 0;
 }
 
-async function everywhere(places: readonly Place[], version: number): Promise<void> {
+async function untilVersionOnAll(places: readonly Place[], version: number): Promise<void> {
   await eventually(async () => {
     const found = await Promise.all(places.map(kraftVersionAt));
     return found.every((each) => each === version) ? true : null;
@@ -53,7 +53,7 @@ async function registeredControllers({ controllerPort }: Place): Promise<number[
 
 test('upgrading an older cluster registers its controllers, makes its quorum dynamic, and allows voter changes', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const nodes = places.map((place) => new ClusterNode(place, places));
   await startAll(t, nodes, ['--release-version', '3.6-IV2']);
   assert.deepEqual(await registeredControllers(places[0]!), [1], 'a controller knows of itself');
@@ -65,7 +65,7 @@ test('upgrading an older cluster registers its controllers, makes its quorum dyn
   );
 
   assert.match(await upgradeQuorum(places), /kraft\.version was upgraded to 1/);
-  await everywhere(places, 1);
+  await untilVersionOnAll(places, 1);
   const again = await upgrade(places, '--feature', 'kraft.version=1');
   assert.equal(again.code, 0, again.stdout + again.stderr);
   const down = await tools.run(tool.features, [...serversOf(places), 'downgrade', '--feature', 'kraft.version=0']);
@@ -74,8 +74,8 @@ test('upgrading an older cluster registers its controllers, makes its quorum dyn
   // After a restart, the log takes precedence over the configuration.
   for (const node of nodes) await node.running.stop();
   await Promise.all(nodes.map((node) => node.start()));
-  await everywhere(places, 1);
-  await eventually(() => isTopicMade(places[0]!.port, 'after-the-start'), 'a topic');
+  await untilVersionOnAll(places, 1);
+  await eventually(() => tryCreateTopic(places[0]!.port, 'after-the-start'), 'a topic');
 
   const { leaderId } = await leaderOf(places);
   const gone = nodes.find(({ place }) => place.id !== leaderId)!;
@@ -91,7 +91,7 @@ test('upgrading an older cluster registers its controllers, makes its quorum dyn
 /** The leader learns the voters' versions, writes the upgrade and is stopped. The others continue with the upgrade. */
 async function mixed(t: TestContext, ours: number, leads: 'ours' | 'theirs'): Promise<void> {
   if (!requireApacheKafka(t)) return;
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   // The intended leader gets the shorter election timeout.
   const electionMs = (isOurs: boolean): string => (isOurs === (leads === 'ours') ? '500' : '4000');
   const members = places.map((place, at) => {
@@ -112,11 +112,11 @@ async function mixed(t: TestContext, ours: number, leads: 'ours' | 'theirs'): Pr
     ({ leaderId } = await leaderOf(places));
   }
   await upgradeQuorum(places);
-  await everywhere(places, 1);
+  await untilVersionOnAll(places, 1);
   const others = places.filter(({ id }) => id !== leaderId);
-  await restart(leaderId, () => eventually(() => isTopicMade(others[0]!.port, 'meanwhile'), 'a topic'));
-  await everywhere(places, 1);
-  for (const { port } of places) await eventually(() => isTopicMade(port, `by-${port}`), 'a topic');
+  await restart(leaderId, () => eventually(() => tryCreateTopic(others[0]!.port, 'meanwhile'), 'a topic'));
+  await untilVersionOnAll(places, 1);
+  for (const { port } of places) await eventually(() => tryCreateTopic(port, `by-${port}`), 'a topic');
 }
 
 test('a Millrace leader upgrades a mixed quorum to dynamic voters', (t) => mixed(t, 2, 'ours'));

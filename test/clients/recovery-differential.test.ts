@@ -9,9 +9,9 @@ import { type ApacheKafka, startApacheKafka } from '../support/apache/apache-bro
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import {
   type ControllerScenario,
+  type ProposedIsr,
   runScenario,
   type ScenarioNode,
-  type WantedIsr,
 } from '../support/apache/controller-scenario.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -19,7 +19,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const properties = { 'broker.session.timeout.ms': '600000' };
 
 /** A single-partition topic on three dedicated brokers, the first of which was the last leader. */
-class Lost {
+class LostPartition {
   readonly topic: string;
   readonly ids: readonly [number, number, number];
   readonly #scenario: ControllerScenario;
@@ -32,7 +32,7 @@ class Lost {
     this.#scenario = scenario;
   }
 
-  async allGo(configs: Readonly<Record<string, string>>): Promise<void> {
+  async loseAllReplicas(configs: Readonly<Record<string, string>>): Promise<void> {
     await this.#scenario.start(...this.ids);
     await this.#scenario.createTopic(this.topic, [this.ids], configs);
     for (const id of this.ids.toReversed()) await this.#scenario.heartbeat(id, { wantFence: true });
@@ -70,7 +70,7 @@ class Lost {
   }
 
   /** Sends AlterPartition from the first member of the ISR. */
-  async alter(epochs: Pick<WantedIsr, 'leaderEpoch' | 'partitionEpoch'>, isr: number[], recovering = false) {
+  async alter(epochs: Pick<ProposedIsr, 'leaderEpoch' | 'partitionEpoch'>, isr: number[], recovering = false) {
     const ids = isr.map((which) => this.ids[which]!);
     await this.#scenario.alterPartition(ids[0]!, [{ ...epochs, topic: this.topic, isr: ids, recovering }]);
     await this.#scenario.describe(this.topic);
@@ -79,7 +79,7 @@ class Lost {
 
 interface Recovery {
   readonly configs: Readonly<Record<string, string>>;
-  comeBack(lost: Lost): Promise<void>;
+  comeBack(lost: LostPartition): Promise<void>;
 }
 
 const two = { 'min.insync.replicas': '2' };
@@ -189,9 +189,9 @@ async function recoverAll(node: ScenarioNode, restart: () => Promise<void>): Pro
     const all = Object.entries(recoveries).map(([title, recovery], at) => ({
       title,
       recovery,
-      lost: new Lost(scenario, at),
+      lost: new LostPartition(scenario, at),
     }));
-    for (const { recovery, lost } of all) await lost.allGo(recovery.configs);
+    for (const { recovery, lost } of all) await lost.loseAllReplicas(recovery.configs);
     await restart();
     await scenario.reconnect();
     for (const { title, recovery, lost } of all) {
@@ -203,7 +203,7 @@ async function recoverAll(node: ScenarioNode, restart: () => Promise<void>): Pro
   return { chapters, records };
 }
 
-async function byApache(t: TestContext): Promise<Recovered> {
+async function recoverOnApache(t: TestContext): Promise<Recovered> {
   const logDirectory = tempDirFor(t);
   let node: ApacheKafka = await startApacheKafka({ properties, logDirectory });
   t.after(() => node.stop());
@@ -214,7 +214,7 @@ async function byApache(t: TestContext): Promise<Recovered> {
   });
 }
 
-async function byOurs(t: TestContext): Promise<Recovered> {
+async function recoverOnMillrace(t: TestContext): Promise<Recovered> {
   const node = await startMillrace({ properties }, t);
   return recoverAll({ ...node, logDirectory: node.directory }, async () => {
     await node.stop();
@@ -224,7 +224,7 @@ async function byOurs(t: TestContext): Promise<Recovered> {
 
 test('partitions with an empty ISR and ELR recover as in Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const [theirs, ours] = await Promise.all([byApache(t), byOurs(t)]);
+  const [theirs, ours] = await Promise.all([recoverOnApache(t), recoverOnMillrace(t)]);
   for (const title of Object.keys(recoveries)) {
     await t.test(title, () => assert.deepEqual(ours.chapters.get(title), theirs.chapters.get(title)));
   }

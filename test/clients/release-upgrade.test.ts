@@ -19,7 +19,7 @@ const members = [1, 2, 3].map((id) => ({ id, of: 'millrace', roles: 'broker,cont
 const topic = 'carried-over';
 
 /** A cluster under load, with helpers for admin operations. */
-class Released {
+class ReleasedCluster {
   readonly cluster: TestCluster;
   readonly #load: Load;
 
@@ -33,18 +33,18 @@ class Released {
     t: TestContext,
     release: string,
     properties: Readonly<Record<string, string>> = {},
-  ): Promise<Released> {
+  ): Promise<ReleasedCluster> {
     const planned = members.map((member) => ({ ...member, properties }));
     const flags = ['--release-version', release, '--initial-controllers'];
-    const released = new Released(await TestCluster.start(planned, t, flags));
+    const released = new ReleasedCluster(await TestCluster.start(planned, t, flags));
     await createTopic(released.cluster.portOf(1), topic, 2, { replicas: 3 });
     released.#load.begin();
     t.after(() => released.#load.abandon());
-    await released.isUsed();
+    await released.assertProgress();
     return released;
   }
 
-  async isUsed(): Promise<void> {
+  async assertProgress(): Promise<void> {
     assert.deepEqual(await this.#load.progressed(waitTimeoutMs), []);
   }
 
@@ -96,7 +96,7 @@ async function hasSnapshotOfLevels(directory: string): Promise<void> {
 
 test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const released = await Released.start(t, '3.9');
+  const released = await ReleasedCluster.start(t, '3.9');
   const { cluster } = released;
   await released.everywhere('metadata.version', '3.9-IV0');
   assert.match(await released.refused('upgrade', '--feature', 'metadata.version=99'), /metadata\.version/);
@@ -106,13 +106,13 @@ test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4
   for (const release of ['4.0', '4.4']) {
     assert.match(await released.run('upgrade', '--release-version', release), /metadata\.version was upgraded to/);
     await createTopic(cluster.portOf(2), `made-at-${release}`, 1, { replicas: 3 });
-    await released.isUsed();
+    await released.assertProgress();
   }
   await released.everywhere('metadata.version', '4.4-IV2');
   // The restarted node replays a log in which the feature levels change.
   await cluster.node(3).stop();
   await cluster.node(3).start();
-  await released.isUsed();
+  await released.assertProgress();
   assert.match(await released.refused('downgrade', '--release-version', '3.9'), /metadata\.version/);
   await released.everywhere('metadata.version', '4.4-IV2');
   await released.end('made-at-4.0', 'made-at-4.4');
@@ -120,7 +120,7 @@ test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4
 
 test('kafka-features downgrades a running cluster from 4.2 to 4.0, whose nodes can then read the log and snapshots', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const released = await Released.start(t, '4.2', { 'metadata.log.max.snapshot.interval.ms': '1000' });
+  const released = await ReleasedCluster.start(t, '4.2', { 'metadata.log.max.snapshot.interval.ms': '1000' });
   const { cluster } = released;
   await createTopic(cluster.portOf(2), 'made-at-4.2', 1, { replicas: 3 });
   assert.match(await released.refused('downgrade', '--release-version', '3.9'), /might delete metadata information/);
@@ -131,12 +131,12 @@ test('kafka-features downgrades a running cluster from 4.2 to 4.0, whose nodes c
   assert.match(done, /metadata\.version was downgraded to/);
   await released.everywhere('metadata.version', '4.0-IV3');
   await released.everywhere('eligible.leader.replicas.version', '0');
-  await released.isUsed();
+  await released.assertProgress();
   for (const { id } of members) {
     await hasSnapshotOfLevels(cluster.node(id).directory);
     await cluster.node(id).stop();
     await cluster.node(id).start();
-    await released.isUsed();
+    await released.assertProgress();
     await createTopic(cluster.portOf(id), `made-by-${id}`, 1, { replicas: 3 });
   }
   await released.everywhere('metadata.version', '4.0-IV3');

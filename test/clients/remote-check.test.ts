@@ -9,7 +9,7 @@ import { readCatalog, writeRemoteEvents } from '../../client/remote-metadata.ts'
 import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
 import { changeEvent } from '../../engine/remote/metadata-records.ts';
 import { segmentState } from '../../engine/remote/segment-metadata.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { startS3Server } from '../support/nodes/s3-server.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -34,7 +34,7 @@ test('the check finds missing objects and orphans, and removes only orphans', as
   const node = await startMillrace({ properties }, t);
   const file = join(tempDirFor(t), 'server.properties');
   writeFileSync(file, propertiesText(properties));
-  const millrace = new MillraceHere(node.bootstrap);
+  const millrace = new InProcessCli(node.bootstrap);
   const check = (words: string, status = 0) => millrace.run(`remote check ${file} ${words}`, status);
   const store = await openSegmentStore(new Map(Object.entries(properties)));
   await using client = await connect({ bootstrap: node.bootstrap });

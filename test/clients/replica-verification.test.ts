@@ -7,7 +7,7 @@ import { Load } from '../chaos/load.ts';
 import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const topic = 'verified';
@@ -23,7 +23,7 @@ class VerificationTool {
     const main = ['-cp', apacheKafkaClasspath()!, 'org.apache.kafka.tools.ReplicaVerificationTool'];
     const args = [...javaFlags(), ...main, ...named, '--time', '-2', '--report-interval-ms', '1000'];
     this.#child = spawn('java', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    dieWithUs(this.#child);
+    killOnExit(this.#child);
     for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
       createInterface({ input: stream }).on('line', (line) => this.#lines.push(line));
     }

@@ -342,7 +342,7 @@ test("a caller's client stays open until its response is sent, and is closed whe
 });
 
 /** Calls routes with test-specific limits or a custom client. */
-function askerOf(client: Client, routesOf: (services: RestServices) => Route[]) {
+function requesterFor(client: Client, routesOf: (services: RestServices) => Route[]) {
   const services: RestServices = {
     client: async () => client,
     lastingClient: async () => ({
@@ -376,7 +376,7 @@ test('a consumer read stops at the byte and record limits, whatever the caller r
     { maxBytes: 1000, maxRecords: 2 },
   ]) {
     await using consumers = new Consumers();
-    const own = askerOf(client, (services) => consumerRoutes(services, consumers, limits));
+    const own = requesterFor(client, (services) => consumerRoutes(services, consumers, limits));
     await own('/consumers/long', { name: 'c', 'auto.offset.reset': 'earliest', 'auto.commit.enable': 'false' });
     await own('/consumers/long/instances/c/assignments', { partitions: [{ topic: 'long', partition: 0 }] });
     const read = async () => {
@@ -404,7 +404,7 @@ test('the lags of a group leave out topics that were deleted a moment ago', asyn
     return { ...response, groups: [{ ...group!, topics: [...group!.topics, { name: 'deleted', partitions }] }] };
   };
   const late = new Proxy(client, { get: (_, name) => (name === 'call' ? call : client[name as 'admin']) });
-  const own = askerOf(late, groupRoutes);
+  const own = requesterFor(late, groupRoutes);
   const group = `/clusters/${await clusterId()}/consumer-groups/readers`;
   const lags = (await (await own(`${group}/lags`)).json()) as { data: { topic_name: string }[] };
   assert.deepEqual([...new Set(lags.data.map(({ topic_name: topic }) => topic))], ['orders']);
@@ -418,7 +418,10 @@ test('the events of a topic with more than 1,000 partitions are sent for one par
   const { id, partitions } = await client.admin.topic('orders');
   const wide = Array.from({ length: 1001 }, (_, partition) => ({ ...partitions[0]!, partition }));
   const admin = { topic: async () => ({ name: 'orders', id, partitions: wide }) };
-  const own = askerOf(new Proxy(client, { get: (_, name) => (name === 'admin' ? admin : undefined) }), eventRoutes);
+  const own = requesterFor(
+    new Proxy(client, { get: (_, name) => (name === 'admin' ? admin : undefined) }),
+    eventRoutes,
+  );
   const refused = await own('/topics/orders/events?from=earliest');
   assert.equal(refused.status, 400);
   assert.match(await refused.text(), /more than 1000 partitions: choose one with partition=N/);

@@ -6,9 +6,9 @@ import { untilInSync } from '../chaos/faults.ts';
 import { Load } from '../chaos/load.ts';
 import { readReplicaLog } from '../chaos/replica-logs.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { isTopicMade, listTopics } from '../support/clients/calls.ts';
+import { listTopics, tryCreateTopic } from '../support/clients/calls.ts';
 import { ClusterClient } from '../support/clients/cluster-client.ts';
-import { ClusterNode, freePlaces } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
@@ -18,7 +18,7 @@ const partitions = 2;
 test('three nodes of Apache Kafka are replaced by ours one by one, and back again, under load', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   /** Each node keeps its directory, whichever program runs on it. */
   const members = places.map((place) => {
     const properties = { 'log.dirs': join(home, `node-${place.id}`), 'offsets.topic.num.partitions': '3' };
@@ -30,7 +30,7 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
   t.after(() => Promise.all(members.flatMap(({ apache, ours }) => [apache.end(), ours.end()])));
   await Promise.all(members.map(({ apache }) => apache.start()));
   const replicated = { replicas: 3, configs: { 'min.insync.replicas': '2' } };
-  await eventually(() => isTopicMade(places[0].port, topic, partitions, replicated), 'three brokers, and a topic');
+  await eventually(() => tryCreateTopic(places[0].port, topic, partitions, replicated), 'three brokers, and a topic');
   const ports = new Map(places.map(({ id, port }) => [id, port]));
   const client = new ClusterClient(ports);
   t.after(() => client.close());
@@ -46,7 +46,7 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
     await next.start();
     assert.ok(await untilInSync(client, topic, 3, waitTimeoutMs), `node ${next.place.id} is in sync`);
     assert.deepEqual(await load.progressed(waitTimeoutMs), []);
-    await eventually(() => isTopicMade(next.place.port, name), name);
+    await eventually(() => tryCreateTopic(next.place.port, name), name);
     made.push(name);
   };
   for (const { apache, ours } of members) await replace(apache, ours, `by-ours-${ours.place.id}`);

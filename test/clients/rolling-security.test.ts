@@ -14,12 +14,12 @@ import { freePorts } from '../support/nodes/free-port.ts';
 import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir, tempDirFor } from '../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/operations/security.md'), 'utf8');
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const clusterId = 'bWlsbHJhY2Utcm9sbGluZw';
 const hosts = [1, 2, 3] as const;
 const topic = 'orders';
@@ -30,7 +30,7 @@ function block(name: string): string {
   return text;
 }
 
-class Rolling {
+class RollingCluster {
   readonly #ports: ReadonlyMap<string, number>;
   readonly #home = makeTempDir();
   readonly #nodes = new Map<number, Millrace>();
@@ -134,7 +134,7 @@ class Load {
 }
 
 test('an open cluster is protected by rolling restarts, without losing records', async (t: TestContext) => {
-  const cluster = new Rolling(await freePorts(15));
+  const cluster = new RollingCluster(await freePorts(15));
   t.after(() => cluster.end());
   await cluster.begin();
   const directory = tempDirFor(t);

@@ -10,7 +10,7 @@ import type { BrokerVersion } from '../../cli/millrace/commands/version-status.t
 import { connect } from '../../client/client.ts';
 import { repositoryRoot } from '../../tools/source-files.ts';
 import { Load } from '../chaos/load.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
@@ -46,7 +46,7 @@ test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders 
       (await client.admin.topic('orders')).partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === 3),
     );
     await assertProgress();
-    const status = JSON.parse(await new MillraceHere(cluster.bootstrap(id)).run('status --format json'));
+    const status = JSON.parse(await new InProcessCli(cluster.bootstrap(id)).run('status --format json'));
     assert.deepEqual(
       status.versions.map(({ version }: BrokerVersion) => version),
       members.map((each) => (each.id <= id ? manifest.version : null)),
@@ -73,7 +73,7 @@ test('a mirror of 05d2930f continues in a mixed cluster and after the upgrade, w
     ],
     t,
   );
-  const [millrace, server] = [new MillraceHere(cluster.bootstrap()), `--server ${cluster.bootstrap()}`];
+  const [millrace, server] = [new InProcessCli(cluster.bootstrap()), `--server ${cluster.bootstrap()}`];
   await east.fill('orders');
   await east.fill('__table', { 'cleanup.policy': 'compact' });
   await east.commit('billing', 'orders', 1);

@@ -15,7 +15,7 @@ import { type S3Server, startS3Server } from '../support/nodes/s3-server.ts';
 import { bytesOf, noise, sampleSegment } from '../support/samples/tiered-segments.ts';
 import { inPieces, keysIn, testStoreContract } from '../support/worlds/store-contract.ts';
 
-interface World {
+interface S3Fixture {
   readonly server: S3Server;
   readonly proxy: FaultyProxy;
   readonly bucket: string;
@@ -27,7 +27,7 @@ interface World {
 let shared: S3Server | null = null;
 after(() => shared?.stop());
 
-async function world(t: TestContext): Promise<World | null> {
+async function world(t: TestContext): Promise<S3Fixture | null> {
   const server = (shared ??= await startS3Server(t));
   if (server === null) return null;
   const proxy = await startFaultyProxy(server.url);
@@ -42,7 +42,7 @@ async function world(t: TestContext): Promise<World | null> {
   return { server, proxy, bucket, store: await open({}), open };
 }
 
-function withS3(title: string, run: (world: World) => Promise<void>): void {
+function withS3(title: string, run: (world: S3Fixture) => Promise<void>): void {
   test(title, async (t) => {
     const made = await world(t);
     if (made !== null) await run(made);
@@ -50,7 +50,7 @@ function withS3(title: string, run: (world: World) => Promise<void>): void {
 }
 
 /** The next requests whose line matches get these faults, one each. */
-function inTurn(proxy: FaultyProxy, pattern: RegExp, faults: HttpFault[]): HttpFault[] {
+function injectInOrder(proxy: FaultyProxy, pattern: RegExp, faults: HttpFault[]): HttpFault[] {
   proxy.fault = (line) => (pattern.test(line) ? (faults.shift() ?? null) : null);
   return faults;
 }
@@ -85,13 +85,17 @@ withS3(
   async ({ proxy, store, open }) => {
     await store.put('k', small);
     const cut: HttpFault = { afterBytes: 20_000, next: 'cut' };
-    const left = inTurn(proxy, /^GET/, [...Array(7).fill(cut), { status: 503 }, { afterBytes: 5, next: 'silence' }]);
+    const left = injectInOrder(proxy, /^GET/, [
+      ...Array(7).fill(cut),
+      { status: 503 },
+      { afterBytes: 5, next: 'silence' },
+    ]);
     const hasty = await open({ 's3.api.call.attempt.timeout': '1000' });
     assert.ok(small.subarray(7).equals(await bytesOf(hasty.get('k', { startBytes: 7 }))));
     assert.deepEqual(left, []);
 
     const replaced = Promise.withResolvers<void>();
-    inTurn(proxy, /^GET/, [cut, { until: replaced.promise }]);
+    injectInOrder(proxy, /^GET/, [cut, { until: replaced.promise }]);
     const reader = store.get('k', null)[Symbol.asyncIterator]();
     await reader.next();
     await store.put('k', noise(small.length, 'other'));
@@ -104,7 +108,7 @@ withS3(
   'An acknowledged but lost write fails, even if it replaces an object of the same size',
   async ({ proxy, store }) => {
     const forgotten = { status: 200, headers: { etag: '"0123"' } };
-    inTurn(proxy, /^PUT/, [forgotten, null, forgotten]);
+    injectInOrder(proxy, /^PUT/, [forgotten, null, forgotten]);
     await assert.rejects(store.put('k', small), { reason: 'damaged', message: /the object does not exist/ });
     await store.put('k', small);
     await assert.rejects(store.put('k', noise(small.length, 'other')), {
@@ -112,7 +116,7 @@ withS3(
       message: /not what was written/,
     });
     await store.put('large', large);
-    inTurn(proxy, /^POST.*uploadId/, [s3Error(404, 'NoSuchUpload')]);
+    injectInOrder(proxy, /^POST.*uploadId/, [s3Error(404, 'NoSuchUpload')]);
     await assert.rejects(store.put('large', large), { reason: 'damaged' });
   },
 );
@@ -126,7 +130,7 @@ withS3('Each failure has its reason, and only transient ones are retried', async
     [301, 'PermanentRedirect', 'refused'],
   ] as const;
   for (const [status, code, reason] of lasting) {
-    inTurn(proxy, /^PUT/, [s3Error(status, code)]);
+    injectInOrder(proxy, /^PUT/, [s3Error(status, code)]);
     await assert.rejects(store.put('k', small), {
       reason,
       message: new RegExp(`^Writing s3://.*/k failed: ${status} ${code}`),
@@ -187,7 +191,7 @@ withS3('A listing continues after a full page and after an empty one', async ({ 
     body: `<ListBucketResult><IsTruncated>true</IsTruncated>${inner}</ListBucketResult>`,
   });
   const first = page('<Contents><Key>some place/a</Key><Size>1</Size></Contents>');
-  inTurn(proxy, /list-type/, [page('<NextContinuationToken>t</NextContinuationToken>'), first]);
+  injectInOrder(proxy, /list-type/, [page('<NextContinuationToken>t</NextContinuationToken>'), first]);
   assert.deepEqual(await keysIn(store), ['a', 'b', 'c']);
   assert.match(proxy.seen.at(-2)!, /continuation-token=t&/);
   proxy.fault = () => first;
@@ -199,7 +203,7 @@ withS3('Objects are copied server-side, or through the client if the server refu
   proxy.seen.length = 0;
   await store.copyFrom(store, 'k', 'near');
   assert.ok(!proxy.seen.some((line) => line.startsWith('GET')));
-  inTurn(proxy, /^PUT/, [s3Error(403, 'AccessDenied')]);
+  injectInOrder(proxy, /^PUT/, [s3Error(403, 'AccessDenied')]);
   await store.copyFrom(store, 'k', 'far');
   for (const key of ['near', 'far']) assert.ok(small.equals(await bytesOf(store.get(key, null))));
 });

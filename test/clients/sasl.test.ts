@@ -7,7 +7,7 @@ import { Admin as PlatformaticAdmin } from '@platformatic/kafka';
 import kafkajs from 'kafkajs';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type AskBroker, authenticate as authenticateOver } from '#engine/security/sasl/authenticate.ts';
+import { authenticate as authenticateOver, type SendToBroker } from '#engine/security/sasl/authenticate.ts';
 import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
 import { connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
@@ -24,7 +24,7 @@ import { runCommand } from '../support/nodes/run-command.ts';
 import { runScript } from '../support/nodes/run-script.ts';
 import { admin, jaas, ownAuthentication, saslClient, saslNode } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const shortSessionMs = 5000;
@@ -34,7 +34,7 @@ suite('SASL', () => {
   const context = { after: (run: () => unknown) => void ends.push(run) };
   const home = makeTempDir('millrace-sasl-');
   const java = new ApacheTools();
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   let node: Millrace;
   /** The address of the listener with TLS. */
   let secure: string;
@@ -349,13 +349,13 @@ suite('SASL', () => {
   test('a session that is not renewed ends; another user cannot renew it', async () => {
     const login = async (clients: SaslClients): Promise<TestConnection> => {
       const client = await TestConnection.connect(node.port);
-      const ask: AskBroker = (key, version, body) => client.exchange(key, version, body);
+      const ask: SendToBroker = (key, version, body) => client.exchange(key, version, body);
       assert((await authenticateOver(ask, await clients('localhost'))) <= shortSessionMs);
       return client;
     };
     const bob = ownAuthentication('SCRAM-SHA-512', { username: 'bob', password: 'bob-secret' });
     const client = await login(bob);
-    const ask: AskBroker = (key, version, body) => client.exchange(key, version, body);
+    const ask: SendToBroker = (key, version, body) => client.exchange(key, version, body);
     // The token of a client may be about to expire, so the first renewal can follow at once.
     assert((await authenticateOver(ask, await bob('localhost'))) <= shortSessionMs);
     await until(() =>
@@ -365,7 +365,7 @@ suite('SASL', () => {
       ),
     );
     const other = await login(bob);
-    const askOther: AskBroker = (key, version, body) => other.exchange(key, version, body);
+    const askOther: SendToBroker = (key, version, body) => other.exchange(key, version, body);
     await until(async () => {
       const error = await authenticateOver(askOther, await ownAuthentication('PLAIN')('localhost')).catch(
         (cause: Error) => cause,

@@ -34,7 +34,7 @@ after(async () => {
   assert.deepEqual(logger.lines, []);
 });
 
-async function ask(method: string, path: string, body?: unknown, at = 0): Promise<[number, unknown]> {
+async function sendRequest(method: string, path: string, body?: unknown, at = 0): Promise<[number, unknown]> {
   const headers = { 'Content-Type': 'application/vnd.schemaregistry.v1+json' };
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers };
   const response = await fetch(`http://127.0.0.1:${gateways[at]!.ports[0]}${path}`, { method, ...sent });
@@ -51,27 +51,27 @@ const record = (...fields: string[]) =>
 const needy = JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'new', type: 'string' }] });
 
 test('an empty registry responds without creating its topic', async () => {
-  assert.deepEqual(await ask('GET', '/'), [200, {}]);
-  assert.deepEqual(await ask('GET', '/subjects'), [200, []]);
-  assert.deepEqual(await ask('GET', '/schemas/types'), [200, ['AVRO', 'JSON', 'PROTOBUF']]);
-  assert.deepEqual(await ask('GET', '/config'), [200, { compatibilityLevel: 'BACKWARD' }]);
-  assert.deepEqual(await ask('GET', '/mode'), [200, { mode: 'READWRITE' }]);
-  const [status, error] = await ask('GET', '/subjects/none/versions');
+  assert.deepEqual(await sendRequest('GET', '/'), [200, {}]);
+  assert.deepEqual(await sendRequest('GET', '/subjects'), [200, []]);
+  assert.deepEqual(await sendRequest('GET', '/schemas/types'), [200, ['AVRO', 'JSON', 'PROTOBUF']]);
+  assert.deepEqual(await sendRequest('GET', '/config'), [200, { compatibilityLevel: 'BACKWARD' }]);
+  assert.deepEqual(await sendRequest('GET', '/mode'), [200, { mode: 'READWRITE' }]);
+  const [status, error] = await sendRequest('GET', '/subjects/none/versions');
   assert.deepEqual([status, error], [404, { error_code: 40401, message: "Subject 'none' not found." }]);
 });
 
 test("schemas get IDs and versions, which the cluster's other registry also sees", async () => {
-  const [, first] = await ask('POST', '/subjects/orders-value/versions', { schema: record('a') });
-  const [, same] = await ask('POST', '/subjects/orders-value/versions', { schema: ` ${record('a')}\n` });
-  const [, elsewhere] = await ask('POST', '/subjects/copy-value/versions', { schema: record('a') });
-  const [, second] = await ask('POST', '/subjects/orders-value/versions', { schema: record('a', 'b') });
+  const [, first] = await sendRequest('POST', '/subjects/orders-value/versions', { schema: record('a') });
+  const [, same] = await sendRequest('POST', '/subjects/orders-value/versions', { schema: ` ${record('a')}\n` });
+  const [, elsewhere] = await sendRequest('POST', '/subjects/copy-value/versions', { schema: record('a') });
+  const [, second] = await sendRequest('POST', '/subjects/orders-value/versions', { schema: record('a', 'b') });
   const ids = [first, same, elsewhere, second].map((each) => (each as { id: number }).id);
   assert.deepEqual(ids, [1, 1, 1, 2]);
   await startGateway();
   for (const at of [0, 1]) {
-    assert.deepEqual(await ask('GET', '/subjects', undefined, at), [200, ['copy-value', 'orders-value']]);
-    assert.deepEqual(await ask('GET', '/subjects/orders-value/versions', undefined, at), [200, [1, 2]]);
-    const [, latest] = await ask('GET', '/subjects/orders-value/versions/latest', undefined, at);
+    assert.deepEqual(await sendRequest('GET', '/subjects', undefined, at), [200, ['copy-value', 'orders-value']]);
+    assert.deepEqual(await sendRequest('GET', '/subjects/orders-value/versions', undefined, at), [200, [1, 2]]);
+    const [, latest] = await sendRequest('GET', '/subjects/orders-value/versions/latest', undefined, at);
     const { guid, ts, ...others } = latest as { guid: string; ts: number };
     assert.equal(ts, (await broker.read('_schemas')).findLast(({ key }) => key?.includes('SCHEMA'))!.timestampMs);
     assert.equal(ts, (second as { ts: number }).ts);
@@ -84,68 +84,71 @@ test('concurrently writing registries give each schema a unique ID', async () =>
   const count = 20;
   const responses = await Promise.all(
     Array.from({ length: count }, (_, index) =>
-      ask('POST', `/subjects/race-${index}/versions`, { schema: record(`f${index}`) }, index % 2),
+      sendRequest('POST', `/subjects/race-${index}/versions`, { schema: record(`f${index}`) }, index % 2),
     ),
   );
   for (const [status, response] of responses) assert.equal(status, 200, JSON.stringify(response));
   const ids = new Set(responses.map(([, response]) => (response as { id: number }).id));
   assert.equal(ids.size, count);
-  const [, [one]] = (await ask('GET', '/schemas/ids/3/versions', undefined, 1)) as [number, { subject: string }[]];
+  const [, [one]] = (await sendRequest('GET', '/schemas/ids/3/versions', undefined, 1)) as [
+    number,
+    { subject: string }[],
+  ];
   assert.match(one!.subject, /^race-/);
 });
 
 test('an incompatible schema is rejected with the reason', async () => {
-  const [status, error] = await ask('POST', '/subjects/orders-value/versions', { schema: needy });
+  const [status, error] = await sendRequest('POST', '/subjects/orders-value/versions', { schema: needy });
   assert.equal(status, 409);
   assert.match((error as { message: string }).message, /READER_FIELD_MISSING_DEFAULT_VALUE.*field new/);
   const check = '/compatibility/subjects/orders-value/versions/latest';
-  assert.deepEqual(await ask('POST', check, { schema: needy }), [200, { is_compatible: false }]);
-  assert.deepEqual(await ask('POST', check, { schema: record('b') }), [200, { is_compatible: true }]);
-  await ask('PUT', '/config/orders-value', { compatibility: 'NONE' });
-  assert.deepEqual(await ask('POST', check, { schema: needy }), [200, { is_compatible: true }]);
-  assert.deepEqual(await ask('DELETE', '/config/orders-value'), [200, { compatibilityLevel: 'NONE' }]);
+  assert.deepEqual(await sendRequest('POST', check, { schema: needy }), [200, { is_compatible: false }]);
+  assert.deepEqual(await sendRequest('POST', check, { schema: record('b') }), [200, { is_compatible: true }]);
+  await sendRequest('PUT', '/config/orders-value', { compatibility: 'NONE' });
+  assert.deepEqual(await sendRequest('POST', check, { schema: needy }), [200, { is_compatible: true }]);
+  assert.deepEqual(await sendRequest('DELETE', '/config/orders-value'), [200, { compatibilityLevel: 'NONE' }]);
 });
 
 test('a subject keeps its rules when producers register the schema without them', async () => {
   const ruleSet = { domainRules: [{ name: 'hide', type: 'ENCRYPT', mode: 'WRITEREAD', tags: ['PII'] }] };
   const versions = '/subjects/people-value/versions';
-  const [, first] = await ask('POST', versions, { schema: record('ssn'), ruleSet });
-  assert.deepEqual(await ask('POST', versions, { schema: record('ssn') }), [200, first]);
-  await ask('PUT', '/config/people-value', { overrideMetadata: { properties: { owner: 'hr' } } });
-  const [, second] = await ask('POST', versions, { schema: record('ssn', 'name') });
+  const [, first] = await sendRequest('POST', versions, { schema: record('ssn'), ruleSet });
+  assert.deepEqual(await sendRequest('POST', versions, { schema: record('ssn') }), [200, first]);
+  await sendRequest('PUT', '/config/people-value', { overrideMetadata: { properties: { owner: 'hr' } } });
+  const [, second] = await sendRequest('POST', versions, { schema: record('ssn', 'name') });
   const { version, metadata, ruleSet: kept } = second as Record<string, unknown>;
   assert.deepEqual([version, metadata, kept], [2, { properties: { owner: 'hr' } }, ruleSet]);
-  const [, third] = await ask('POST', versions, { ruleSet: {} });
+  const [, third] = await sendRequest('POST', versions, { ruleSet: {} });
   assert.equal((third as { schema: string }).schema, record('ssn', 'name'));
-  const [status, error] = await ask('PUT', '/config/people-value', { defaultRuleSet: [] });
+  const [status, error] = await sendRequest('PUT', '/config/people-value', { defaultRuleSet: [] });
   const message = 'defaultRuleSet must be an object, not []';
   assert.deepEqual([status, error], [400, { error_code: 400, message }]);
 });
 
 test('a subject is soft-deleted, then permanently deleted', async () => {
-  await ask('POST', '/subjects/gone/versions', { schema: record('g') });
-  assert.equal((await ask('DELETE', '/subjects/gone?permanent=true'))[0], 404);
-  assert.deepEqual(await ask('DELETE', '/subjects/gone'), [200, [1]]);
-  assert.equal((await ask('GET', '/subjects/gone/versions'))[0], 404);
-  assert.deepEqual(await ask('GET', '/subjects/gone/versions?deleted=true'), [200, [1]]);
-  assert.deepEqual(await ask('DELETE', '/subjects/gone?permanent=true'), [200, [1]]);
-  assert.equal((await ask('GET', '/subjects/gone/versions?deleted=true'))[0], 404);
+  await sendRequest('POST', '/subjects/gone/versions', { schema: record('g') });
+  assert.equal((await sendRequest('DELETE', '/subjects/gone?permanent=true'))[0], 404);
+  assert.deepEqual(await sendRequest('DELETE', '/subjects/gone'), [200, [1]]);
+  assert.equal((await sendRequest('GET', '/subjects/gone/versions'))[0], 404);
+  assert.deepEqual(await sendRequest('GET', '/subjects/gone/versions?deleted=true'), [200, [1]]);
+  assert.deepEqual(await sendRequest('DELETE', '/subjects/gone?permanent=true'), [200, [1]]);
+  assert.equal((await sendRequest('GET', '/subjects/gone/versions?deleted=true'))[0], 404);
 });
 
 test('a schema that others refer to cannot be deleted', async () => {
-  await ask('POST', '/subjects/part/versions', { schema: '{"type":"enum","name":"Kind","symbols":["A"]}' });
+  await sendRequest('POST', '/subjects/part/versions', { schema: '{"type":"enum","name":"Kind","symbols":["A"]}' });
   const references = [{ name: 'Kind', subject: 'part', version: 1 }];
   const schema = '{"type":"record","name":"Whole","fields":[{"name":"kind","type":"Kind"}]}';
-  const [status, whole] = await ask('POST', '/subjects/whole/versions', { schema, references });
+  const [status, whole] = await sendRequest('POST', '/subjects/whole/versions', { schema, references });
   assert.equal(status, 200);
   const { id } = whole as { id: number };
-  assert.deepEqual(await ask('GET', '/subjects/part/versions/1/referencedby'), [200, [id]]);
-  assert.equal((await ask('DELETE', '/subjects/part'))[0], 422);
+  assert.deepEqual(await sendRequest('GET', '/subjects/part/versions/1/referencedby'), [200, [id]]);
+  assert.equal((await sendRequest('DELETE', '/subjects/part'))[0], 422);
 });
 
 test('invalid requests get clear errors', async () => {
-  const codes = async (...call: Parameters<typeof ask>) =>
-    ((await ask(...call))[1] as { error_code: number }).error_code;
+  const codes = async (...call: Parameters<typeof sendRequest>) =>
+    ((await sendRequest(...call))[1] as { error_code: number }).error_code;
   assert.equal(await codes('POST', '/subjects/x/versions', { schema: '{' }), 42201);
   assert.equal(await codes('GET', '/subjects/orders-value/versions/0'), 42202);
   assert.equal(await codes('GET', '/subjects/orders-value/versions/99'), 40402);

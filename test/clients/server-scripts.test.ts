@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { isRunning, killDaemonAfter, pidOf } from '../support/nodes/daemon.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { plainProperties, propertiesText } from '../support/nodes/millrace.ts';
-import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { runScript } from '../support/nodes/run-script.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
@@ -72,7 +72,7 @@ test('in the foreground the script becomes the node, so signals reach it, and ov
   const { home, file } = await writeNode(t, 1);
   const args = [file, '--override', `node.id=${nodeId}`];
   const child: ChildProcess = spawn(join(bin, 'kafka-server-start.sh'), args, { cwd: home, stdio: 'pipe' });
-  dieWithUs(child);
+  killOnExit(child);
   let output = '';
   child.stdout!.on('data', (chunk) => {
     output += String(chunk);
@@ -91,7 +91,7 @@ test('closing the terminal shuts the node down cleanly, except under nohup', asy
   const start = async (...words: string[]) => {
     const command = [...words, join(bin, 'kafka-server-start.sh'), file];
     const child = spawn(command[0]!, command.slice(1), { cwd: home, stdio: ['ignore', 'pipe', 'ignore'] });
-    dieWithUs(child);
+    killOnExit(child);
     const node = { child, output: '', ended: new Promise<number | null>((end) => child.once('close', end)) };
     child.stdout.on('data', (chunk) => {
       node.output += String(chunk);

@@ -30,7 +30,7 @@ const jobs = Array.from({ length: 700 }, (_, number) => `${number} ${scenarios[n
 const deliveries = jobs.flatMap((job) => Array.from(job.split(' ').slice(1), (_, index) => `${job} ${index + 1}`));
 
 /** Three nodes lead the partitions, so the client has three sessions. */
-async function workOff(run: (args: readonly string[]) => Promise<CommandResult>): Promise<void> {
+async function drainQueue(run: (args: readonly string[]) => Promise<CommandResult>): Promise<void> {
   const letters = { configs: { 'errors.deadletterqueue.group.enable': 'true' } };
   await using cluster = await startCluster({ nodes: 3, topics: { jobs: { partitions: 3 }, 'dlq.jobs': letters } });
   await using client = await connect({ bootstrap: cluster.address });
@@ -55,7 +55,7 @@ async function workOff(run: (args: readonly string[]) => Promise<CommandResult>)
 test('librdkafka accepts, releases and rejects records of a queue', async (t) => {
   const env = requireConfluentKafka(t);
   if (env !== null)
-    await workOff((args) => runCommand('python3', [join(clients, 'python/share.py'), ...args], { env }));
+    await drainQueue((args) => runCommand('python3', [join(clients, 'python/share.py'), ...args], { env }));
 });
 
 longTest('franz-go accepts, releases, rejects and renews records of a queue', async (t) => {
@@ -64,5 +64,5 @@ longTest('franz-go accepts, releases, rejects and renews records of a queue', as
   const options = { cwd: join(clients, 'go'), timeoutMs: 600_000 };
   const built = await runCommand('go', ['build', '-o', program, './franz-share'], options);
   assert.equal(built.code, 0, built.stderr);
-  await workOff((args) => runCommand(program, args));
+  await drainQueue((args) => runCommand(program, args));
 });

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import type { StartLine } from '#engine/coordinator/start-line.ts';
 import { metadata } from '../support/clients/calls.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -16,7 +16,7 @@ const launcher = resolve(import.meta.dirname, '../../bin/millrace.js');
 
 function start(...words: string[]): ChildProcess {
   const child = spawn(process.execPath, [launcher, ...words], { stdio: ['ignore', 'pipe', 'pipe'] });
-  dieWithUs(child);
+  killOnExit(child);
   return child;
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { plainProperties, propertiesText } from '../support/nodes/millrace.ts';
-import { dieWithUs, runCommand } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { runScript } from '../support/nodes/run-script.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -24,7 +24,7 @@ class Command {
 
   constructor([program, ...args]: readonly string[]) {
     this.child = spawn(program!, args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
-    dieWithUs(this.child);
+    killOnExit(this.child);
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
       stream.on('data', (chunk) => {
         this.output += String(chunk);

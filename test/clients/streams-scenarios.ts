@@ -11,7 +11,7 @@ import type { StreamsGroupHeartbeatResponse } from '#engine/protocol/generated/s
 import { statusCode } from '#engine/protocol/streams-calls.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { readKeyed } from '../support/clients/read-partition.ts';
-import { type Beat, reading, StreamsThread } from '../support/clients/streams-threads.ts';
+import { reading, type StreamsHeartbeat, StreamsThread } from '../support/clients/streams-threads.ts';
 import type { TestConnection } from '../support/clients/test-connection.ts';
 import { until } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
@@ -33,17 +33,17 @@ const json = (value: unknown): string =>
   JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? `${each}` : each));
 
 /** Sorts lists, because Apache Kafka returns some of them in hash order. */
-function inOneOrder(value: unknown): unknown {
+function inCanonicalOrder(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (!Array.isArray(value))
-    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, inOneOrder(each)]));
-  const all = value.map(inOneOrder);
+    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, inCanonicalOrder(each)]));
+  const all = value.map(inCanonicalOrder);
   return typeof all[0] === 'object' ? all.sort((one, other) => (json(one) < json(other) ? -1 : 1)) : all;
 }
 
-export class Twins {
+export class BrokerPair {
   readonly connections: readonly TestConnection[];
-  private readonly said: string[] = [];
+  private readonly transcript: string[] = [];
 
   constructor(apache: TestConnection, ours: TestConnection) {
     this.connections = [apache, ours];
@@ -55,27 +55,27 @@ export class Twins {
 
   async same<T>(key: number, version: number, request: object, plain = (response: T): unknown => response): Promise<T> {
     const [theirs, ours] = await this.each<T>(key, version, request);
-    this.said.push(`${key} ${json(request)}`);
+    this.transcript.push(`${key} ${json(request)}`);
     this.compare(plain(ours!), plain(theirs!));
     return ours!;
   }
 
   private compare(ours: unknown, theirs: unknown): void {
     assert.deepEqual(
-      inOneOrder(ours),
-      inOneOrder(theirs),
-      `after\n${this.said.slice(-12).join('\n')}\nours   ${json(inOneOrder(ours))}\ntheirs ${json(inOneOrder(theirs))}`,
+      inCanonicalOrder(ours),
+      inCanonicalOrder(theirs),
+      `after\n${this.transcript.slice(-12).join('\n')}\nours   ${json(inCanonicalOrder(ours))}\ntheirs ${json(inCanonicalOrder(theirs))}`,
     );
   }
 
   /** Only Millrace resends the assignment to a member that reports different tasks. It must match Apache Kafka's. */
-  async beat(request: Beat, version = 1): Promise<StreamsGroupHeartbeatResponse> {
+  async beat(request: StreamsHeartbeat, version = 1): Promise<StreamsGroupHeartbeatResponse> {
     const [theirs, ours] = await this.each<StreamsGroupHeartbeatResponse>(
       apiKey.StreamsGroupHeartbeat,
       version,
       request,
     );
-    this.said.push(`${apiKey.StreamsGroupHeartbeat} ${json(request)}`);
+    this.transcript.push(`${apiKey.StreamsGroupHeartbeat} ${json(request)}`);
     let repeated = {};
     if (theirs!.errorCode === 0 && theirs!.memberEpoch > 0 && theirs!.activeTasks === null && request.activeTasks) {
       const { members } = (await this.describe(request.groupId!)).groups[0]!;
@@ -99,7 +99,7 @@ export class Twins {
   }
 
   /** Rejoins until neither broker reports the topics being created as missing. */
-  async settle(request: Beat, missing: readonly number[]): Promise<StreamsGroupHeartbeatResponse[]> {
+  async settle(request: StreamsHeartbeat, missing: readonly number[]): Promise<StreamsGroupHeartbeatResponse[]> {
     let responses: StreamsGroupHeartbeatResponse[] = [];
     await until(async () => {
       responses = await this.each(apiKey.StreamsGroupHeartbeat, 1, request);
@@ -125,21 +125,25 @@ export class Twins {
       replicationFactor: 1,
     }));
     await this.each(apiKey.CreateTopics, 7, { topics, timeoutMs: 60_000 });
-    await this.settle(joining('prepare', parts), [statusCode.missingSourceTopics, statusCode.missingInternalTopics]);
+    await this.settle(joinHeartbeat('prepare', parts), [
+      statusCode.missingSourceTopics,
+      statusCode.missingInternalTopics,
+    ]);
   }
 }
 
-function joining(groupId: string, subtopologies: readonly Init<Subtopology>[]): Beat {
+function joinHeartbeat(groupId: string, subtopologies: readonly Init<Subtopology>[]): StreamsHeartbeat {
   return new StreamsThread({ groupId, memberId: 'a' }, { topology: { subtopologies }, processId: 'p' }).heartbeat();
 }
 
-export async function errors(twins: Twins): Promise<void> {
-  const join = joining('rejections', parts);
+export async function errors(twins: BrokerPair): Promise<void> {
+  const join = joinHeartbeat('rejections', parts);
   const later = { groupId: 'rejections', memberId: 'a', memberEpoch: 2 };
   const none = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
-  const withPart = (part: Init<Subtopology>): Beat => joining('refused', [{ ...reading('0', ['s2']), ...part }]);
+  const withPart = (part: Init<Subtopology>): StreamsHeartbeat =>
+    joinHeartbeat('refused', [{ ...reading('0', ['s2']), ...part }]);
   const twice = { subtopologyId: '0', partition: 1, offset: 1n };
-  const requests: Beat[] = [
+  const requests: StreamsHeartbeat[] = [
     ...[later, { ...later, memberEpoch: -1 }],
     ...['groupId', 'memberId', 'instanceId', 'rackId'].map((field) => ({ ...join, [field]: ' ' })),
     ...['activeTasks', 'standbyTasks', 'warmupTasks', 'topology'].map((field) => ({ ...join, [field]: null })),
@@ -181,7 +185,7 @@ export async function errors(twins: Twins): Promise<void> {
 }
 
 /** Builds a chain of subtopologies with repartition topics, stores and joins. */
-export async function randomTopology(twins: Twins, seed: number): Promise<void> {
+export async function randomTopology(twins: BrokerPair, seed: number): Promise<void> {
   const random = new SeededRandom(seed);
   const groupId = `topology${seed}`;
   const some = (names: string[]): string[] => names.filter(() => random.oneIn(3));
@@ -206,7 +210,7 @@ export async function randomTopology(twins: Twins, seed: number): Promise<void> 
       copartitionGroups: random.oneIn(2) ? [joined] : [],
     };
   });
-  const request = joining(groupId, subtopologies);
+  const request = joinHeartbeat(groupId, subtopologies);
   const codes = ({ status, ...rest }: StreamsGroupHeartbeatResponse) => ({
     ...rest,
     status: status?.map((each) =>
@@ -226,14 +230,14 @@ const processes = { N: 'abcde', O: 'fghij', '@': 'klmno' };
 
 /** Members join, leave, restart, miss responses and commit. */
 export class StreamsScenario {
-  private readonly twins: Twins;
+  private readonly twins: BrokerPair;
   private readonly random: SeededRandom;
   private readonly groupId: string;
   private readonly threads = new Map<string, StreamsThread>();
   /** Ids that the group may still know. */
   private readonly used = new Set<string>();
 
-  constructor(twins: Twins, seed: number) {
+  constructor(twins: BrokerPair, seed: number) {
     this.twins = twins;
     this.random = new SeededRandom(seed);
     this.groupId = `scenario${seed}`;
@@ -300,7 +304,7 @@ export class StreamsScenario {
     if (!random.oneIn(4)) thread.follow();
     if (random.oneIn(30)) thread.loseAll();
     const report = { subtopologyId: '2', partition: random.below(5), offset: BigInt(random.below(100)) };
-    const extra: Beat[] = [
+    const extra: StreamsHeartbeat[] = [
       { activeTasks: null, standbyTasks: null, warmupTasks: null },
       { taskOffsets: [report] },
       { taskEndOffsets: [report] },

@@ -33,7 +33,7 @@ function blocks(kind: string): string[] {
 }
 
 /** Adapts a code block to one of the hosts. */
-function meant(text: string, hosts: readonly Host[], at: number, ids: readonly string[]): string {
+function substituteHosts(text: string, hosts: readonly Host[], at: number, ids: readonly string[]): string {
   let own = text
     .replace(/node\.id=[14]\b/, `node.id=${hosts[at].nodeId}`)
     .replace(/--id 4\b/, `--id ${hosts[3].nodeId}`)
@@ -93,20 +93,20 @@ test('the steps of the three-node guide work', async (t) => {
   const ids = (await run(once, hosts[0])).stdout.trim().split('\n');
   assert.equal(new Set(ids).size, 4);
   for (const [at, host] of hosts.entries()) {
-    const own = `${meant(properties, all, at, ids)}millrace.metrics.listener=\n`;
+    const own = `${substituteHosts(properties, all, at, ids)}millrace.metrics.listener=\n`;
     writeFileSync(join(host.home, 'config/server.properties'), own);
-    const { stdout } = await run(meant(formats, all, at, ids), host);
+    const { stdout } = await run(substituteHosts(formats, all, at, ids), host);
     assert.match(stdout, /Found log directory:/);
     assert.ok(stdout.includes(`cluster.id=${ids[0]}, directory.id=${ids[at + 1]}, node.id=${host.nodeId}`), stdout);
   }
   await startAll(all, hosts, starts, ids);
-  const used = await run(meant(use, all, 0, ids), hosts[0], apacheScripts(t));
+  const used = await run(substituteHosts(use, all, 0, ids), hosts[0], apacheScripts(t));
   assert.match(used.stdout, /Created topic orders\.[\s\S]*ReplicationFactor: 3[\s\S]*one order/);
   await addAndRemoveFourth(all, ids, stops);
   await replaceThird(all, ids, starts);
   for (const [at, host] of hosts.entries()) {
     const pid = pidOf(host.home, host.nodeId)!;
-    await run(meant(stops, all, at, ids), host);
+    await run(substituteHosts(stops, all, at, ids), host);
     await until(() => !isRunning(pid), `node ${host.nodeId} stops`);
     if (at < hosts.length - 1) await startAll(all, [host], starts, ids);
   }
@@ -125,20 +125,24 @@ async function addAndRemoveFourth(all: readonly Host[], ids: readonly string[], 
   );
   writeFileSync(
     join(fourth.home, 'config/server.properties'),
-    `${meant(properties, all, 3, ids)}millrace.metrics.listener=\nmillrace.http.listeners=\n`,
+    `${substituteHosts(properties, all, 3, ids)}millrace.metrics.listener=\nmillrace.http.listeners=\n`,
   );
-  const shown = await run(meant('bin/kafka-cluster.sh cluster-id --bootstrap-server host1:9092', all, 0, ids), first);
+  const shown = await run(
+    substituteHosts('bin/kafka-cluster.sh cluster-id --bootstrap-server host1:9092', all, 0, ids),
+    first,
+  );
   assert.ok(shown.stdout.includes(ids[0]), shown.stdout);
-  await run(meant(join4, all, 3, ids), fourth);
+  await run(substituteHosts(join4, all, 3, ids), fourth);
   await until(() => timesServed(fourth) === 1, 'the fourth node serves');
   const replicas = async (): Promise<number> => {
-    const text = meant('bin/kafka-topics.sh --bootstrap-server host1:9092 --describe', all, 0, ids);
+    const text = substituteHosts('bin/kafka-topics.sh --bootstrap-server host1:9092 --describe', all, 0, ids);
     return (await run(text, first)).stdout.split(/\s/).filter((word) => word.split(',').includes(`${fourth.nodeId}`))
       .length;
   };
   const move = async (script: string): Promise<void> => {
-    await run(meant(script, all, 0, ids), first);
-    const isDone = async () => !/still in progress/.test((await run(meant(moved, all, 0, ids), first)).stdout);
+    await run(substituteHosts(script, all, 0, ids), first);
+    const isDone = async () =>
+      !/still in progress/.test((await run(substituteHosts(moved, all, 0, ids), first)).stdout);
     await until(isDone, 'the partitions are moved');
   };
   await move(spread);
@@ -146,9 +150,9 @@ async function addAndRemoveFourth(all: readonly Host[], ids: readonly string[], 
   await move(spread.replace('1,2,3,4', '1,2,3'));
   assert.equal(await replicas(), 0);
   const pid = pidOf(fourth.home, fourth.nodeId)!;
-  await run(meant(stops, all, 3, ids), fourth);
+  await run(substituteHosts(stops, all, 3, ids), fourth);
   await until(() => !isRunning(pid), 'the fourth node stops');
-  assert.match((await run(meant(leave, all, 0, ids), first)).stdout, /no longer registered/);
+  assert.match((await run(substituteHosts(leave, all, 0, ids), first)).stdout, /no longer registered/);
 }
 
 /** A node loses its data and rejoins as a voter, so that the cluster survives the next failure. */
@@ -158,10 +162,10 @@ async function replaceThird(all: readonly Host[], ids: readonly string[], starts
   await kill(third);
   rmSync(join(third.home, 'data'), { recursive: true });
   const before = timesServed(third);
-  await run(meant(replace, all, 2, ids), third);
+  await run(substituteHosts(replace, all, 2, ids), third);
   await until(() => timesServed(third) > before, 'the new third node serves');
   const status = async (): Promise<{ nodes: { controller: string }[]; partitions: object; warnings: object[] }> =>
-    JSON.parse((await run(`${meant(whole, all, 0, ids).trim()} --format json`, first)).stdout);
+    JSON.parse((await run(`${substituteHosts(whole, all, 0, ids).trim()} --format json`, first)).stdout);
   await until(async () => {
     const { nodes, partitions, warnings } = await status();
     const isWhole = 'underReplicated' in partitions && partitions.underReplicated === 0 && warnings.length === 0;
@@ -171,7 +175,7 @@ async function replaceThird(all: readonly Host[], ids: readonly string[], starts
   const text = `bin/kafka-topics.sh --bootstrap-server host1:9092 --create --topic later --replication-factor 2
     echo 'another order' | bin/kafka-console-producer.sh --bootstrap-server host1:9092 --topic orders
     bin/kafka-console-consumer.sh --bootstrap-server host3:9092 --topic orders --from-beginning --max-messages 2 --timeout-ms 30000`;
-  const { stdout } = await run(meant(text, all, 0, ids), first);
+  const { stdout } = await run(substituteHosts(text, all, 0, ids), first);
   assert.match(stdout, /one order/);
   assert.match(stdout, /another order/);
   await startAll(all, [second], starts, ids);
@@ -184,7 +188,10 @@ async function restoreAll(all: readonly Host[], ids: readonly string[], starts: 
   await startAll(all, hosts, starts, ids);
   const read =
     'bin/kafka-console-consumer.sh --bootstrap-server host3:9092 --topic orders --from-beginning --max-messages 2 --timeout-ms 30000';
-  assert.match((await run(meant(read, all, 0, ids), all[0])).stdout, /^(one|another) order\n(one|another) order\n/);
+  assert.match(
+    (await run(substituteHosts(read, all, 0, ids), all[0])).stdout,
+    /^(one|another) order\n(one|another) order\n/,
+  );
   for (const host of hosts) await kill(host);
 }
 
@@ -201,7 +208,7 @@ async function startAll(
   ids: readonly string[],
 ): Promise<void> {
   const before = hosts.map(timesServed);
-  for (const host of hosts) await run(meant(starts, all, all.indexOf(host), ids), host);
+  for (const host of hosts) await run(substituteHosts(starts, all, all.indexOf(host), ids), host);
   for (const [at, host] of hosts.entries()) {
     await until(() => timesServed(host) > before[at], `node ${host.nodeId} serves`);
   }

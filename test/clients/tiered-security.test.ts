@@ -7,10 +7,10 @@ import { Millrace } from '../support/nodes/millrace.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { jaas } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir, tempDirFor } from '../support/nodes/temp-dir.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
 
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const ofClient = 'rlmm.config.remote.log.metadata.common.client.';
 
 const withCertificate = { 'inter.broker.listener.name': 'CLOSED' };
@@ -42,7 +42,7 @@ for (const keys of byLength([withPassword], [withPassword, withCertificate])) {
     await client.admin.createTopic({ name: 'secured', configs: tieredAtOnce });
     const topic = new TieredTopic(client, 'secured', store);
     await topic.write(10);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
     await topic.assertReadable();
     assert.doesNotMatch(node.output(), /tier-secret/);
   });

@@ -12,13 +12,13 @@ import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { jaas } from '../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
 const { Kafka, logLevel } = kafkajs;
 const bin = join(import.meta.dirname, '../../bin');
 const hosts = ['localhost', '127.0.0.1'];
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const { directory, trustStore } = certificates;
 const nodeStore = certificates.keyStore('node', hosts);
 const clientStore = certificates.keyStore('alice');
@@ -167,7 +167,7 @@ describe('a node whose listeners use TLS', () => {
       runCommand(join(bin, 'kafka-topics.sh'), ['--bootstrap-server', server, '--command-config', file, '--list']);
     const listed = await topics(closed, alice);
     assert.equal(listed.code, 0, listed.stderr);
-    const strangers = new TrialCertificates();
+    const strangers = new TestCertificates();
     const distrustful = clientFile('distrustful', undefined, { 'ssl.truststore.location': strangers.trustStore });
     const refused = await topics(open, distrustful);
     assert.notEqual(refused.code, 0);
@@ -194,7 +194,7 @@ describe('a node whose listeners use TLS', () => {
     const configure = (path: string) => millrace('config', 'broker', '1', ...setting(path), ...file);
     await assert.rejects(configure(certificates.keyStore('other', hosts)), /ssl\.allow\.dn\.changes/);
     await assert.rejects(configure(join(directory, 'missing.pem')), /listener OPEN cannot be used: cannot read/);
-    const foreign = `listener.name.closed.ssl.keystore.location=${new TrialCertificates().keyStore('node', hosts)}`;
+    const foreign = `listener.name.closed.ssl.keystore.location=${new TestCertificates().keyStore('node', hosts)}`;
     await assert.rejects(millrace('config', 'broker', '1', '--set', foreign, ...file), /could not connect/);
     const renewed = join(makeTempDir(), 'renewed.pem');
     copyFileSync(certificates.keyStore('node', hosts), renewed);

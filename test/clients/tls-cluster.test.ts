@@ -5,10 +5,10 @@ import { connect } from '../../client/client.ts';
 import type { TlsMaterial } from '../../engine/base/tls.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { eventually } from '../support/nodes/until.ts';
 
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const nodeStore = certificates.keyStore('node', ['127.0.0.1']);
 const material: TlsMaterial = certificates.material('client');
 

@@ -170,7 +170,7 @@ class RandomClient {
     const back = random.below(3) > 0 ? 1 : 1 + random.below(Math.min(known, 4));
     const identity = this.identities[known - back];
     const [what, response] = identity === undefined ? await this.begin({}) : await this.continue(identity);
-    const told = this.told(response);
+    const told = this.formatResponse(response);
     await until(async () => {
       this.recorded = await this.producer.describe();
       return !(this.isHasty ? /Ongoing|Prepare/ : /Prepare/).test(this.recorded.transactionState);
@@ -229,7 +229,7 @@ class RandomClient {
     return this.keptEpochs.has(successor) && successor === this.name(this.identities.at(-1)!);
   }
 
-  private told({ errorCode, producerId = -1n, producerEpoch = -1 }: Response): string {
+  private formatResponse({ errorCode, producerId = -1n, producerEpoch = -1 }: Response): string {
     if (errorCode !== 0 || producerId < 0n) return errorName(errorCode) ?? `${errorCode}`;
     const identity = { producerId, producerEpoch };
     this.identities.push(identity);

@@ -40,7 +40,7 @@ function blocksIn(text: string): PageBlock[] {
   return [...text.matchAll(/```sh (.+)\n([\s\S]*?)```/g)].map(([, where, text]) => ({ where: where.split(' '), text }));
 }
 
-export class TypedPage {
+export class TutorialRunner {
   readonly hosts: readonly PageHost[];
   /** The blocks that have not been run yet, in order. */
   readonly blocks = blocksIn(page);
@@ -50,7 +50,7 @@ export class TypedPage {
     this.hosts = hosts;
   }
 
-  static async open(): Promise<TypedPage> {
+  static async open(): Promise<TutorialRunner> {
     const ports = await freePorts(8);
     const hosts = [0, 1, 2, 3].map((at) => {
       const home = makeTempDir('millrace-host-');
@@ -58,7 +58,7 @@ export class TypedPage {
       mkdirSync(data);
       return { id: firstNodeId + at, home, data, port: ports[2 * at], controllerPort: ports[2 * at + 1] };
     });
-    return new TypedPage(hosts);
+    return new TutorialRunner(hosts);
   }
 
   get bootstrap(): string {
@@ -87,10 +87,10 @@ export class TypedPage {
 
   attempt(host: PageHost, text: string): Promise<CommandResult> {
     const env = { PATH: `${join(root, 'bin')}:${dirname(process.execPath)}:${process.env.PATH}` };
-    return runCommand('/bin/sh', ['-ec', this.meant(host, this.variables + text)], { cwd: host.home, env });
+    return runCommand('/bin/sh', ['-ec', this.substituteHost(host, this.variables + text)], { cwd: host.home, env });
   }
 
-  private meant({ id, data, port, controllerPort }: PageHost, text: string): string {
+  private substituteHost({ id, data, port, controllerPort }: PageHost, text: string): string {
     const portOf = (host: Pick<PageHost, 'port' | 'controllerPort'>, usual: string): string =>
       `127.0.0.1:${usual === '9092' ? host.port : host.controllerPort}`;
     return text

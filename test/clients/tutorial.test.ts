@@ -12,16 +12,16 @@ import { describeConfigs, resourceType } from '../../client/describe-configs.ts'
 import { groupOffsets } from '../../client/groups.ts';
 import { describeMembers } from '../../client/quorum.ts';
 import { alterReassignments, listReassignments } from '../../client/reassignments.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { informed } from '../support/clients/quorum-calls.ts';
 import { SteadyWriter } from '../support/clients/steady-writer.ts';
 import { isRunning, pidOf } from '../support/nodes/daemon.ts';
 import { until } from '../support/nodes/until.ts';
-import { type PageHost, TypedPage } from './tutorial-page.ts';
+import { type PageHost, TutorialRunner } from './tutorial-page.ts';
 
-const page = await TypedPage.open();
+const page = await TutorialRunner.open();
 const [first, second, third, fourth] = page.hosts;
-const millrace = new MillraceHere(page.bootstrap);
+const millrace = new InProcessCli(page.bootstrap);
 const three = [first, second, third];
 const orders = { type: resourceType.topic, name: 'orders' };
 let client: Client;
@@ -44,14 +44,14 @@ function step(title: string, work: () => Promise<void>): void {
   });
 }
 
-async function allInformed(): Promise<void> {
+async function untilMetadataPropagated(): Promise<void> {
   const up = await client.admin.nodes();
   const runs = ({ home, id }: PageHost): boolean => up.includes(id) && pidOf(home, id) !== null;
   await informed(page.hosts.filter(runs).map(({ port }) => port));
 }
 
 async function partitionsOfOrders() {
-  await allInformed();
+  await untilMetadataPropagated();
   return (await client.admin.topic('orders')).partitions;
 }
 
@@ -60,7 +60,7 @@ async function replicasOn({ id }: PageHost): Promise<number> {
 }
 
 async function throttles(): Promise<string[]> {
-  await allInformed();
+  await untilMetadataPropagated();
   const found = await describeConfigs(client, [orders, { type: resourceType.broker, name: '' }]);
   return found.flat().flatMap(({ name, value }) => (name.includes('throttled') && value ? `${name}=${value}` : []));
 }
@@ -76,7 +76,7 @@ function votersOnDisks(hosts: readonly PageHost[]): string[] {
   );
 }
 
-async function assertWhole({ id }: PageHost): Promise<void> {
+async function assertFullyReplicated({ id }: PageHost): Promise<void> {
   for (const { replicas, inSyncReplicas, leader } of await partitionsOfOrders()) {
     assert.ok(inSyncReplicas.includes(id) && (replicas[0] !== id || leader === id));
   }
@@ -107,7 +107,7 @@ step('step 4: a restarted node is in sync and leads partitions when the command 
   const before = pidOf(second.home, second.id)!;
   assert.match(await page.next(), /Stopping node[\s\S]*Starting node[\s\S]*is back/);
   assert.notEqual(pidOf(second.home, second.id), before);
-  await assertWhole(second);
+  await assertFullyReplicated(second);
 });
 
 step('harmful operations are rejected before anything changes', async () => {
@@ -121,7 +121,7 @@ step('harmful operations are rejected before anything changes', async () => {
   assert.match(await millrace.run(`node replace ${twin}`, 1), /is still running/);
   assert.deepEqual(readdirSync(fourth.data), []);
   await client.admin.createTopic({ name: 'single', partitions: 3, replicationFactor: 1 });
-  await allInformed();
+  await untilMetadataPropagated();
   assert.match(
     await millrace.run('node restart --all --stop-with false --start-with false', 1),
     /no replica can be spared in 1 partition \(single-/,
@@ -145,7 +145,7 @@ step('step 5: a new broker gets its share of partitions, leaving nothing to bala
 step("an interrupted drain leaves no throttle but the operator's, and a killed one is continued", async () => {
   const own = `leader.replication.throttled.replicas=99:${first.id}`;
   await alterConfigs(client, orders, { set: new Map([own.split('=') as [string, string]]) });
-  await allInformed();
+  await untilMetadataPropagated();
   const drain = `node drain ${fourth.id} --sample 0 --throttle`;
   const isMoving = async () => (await listReassignments(client)).keys().some((name) => name.startsWith('orders'));
   const { printed, ended } = millrace.begin(`${drain} 1kB`);
@@ -154,7 +154,7 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
     await millrace.run('balance run --sample 0', 1),
     /`millrace node drain \d+` .* holds the cluster's lease/,
   );
-  await allInformed();
+  await untilMetadataPropagated();
   const during = JSON.parse(await millrace.run('status --format json'));
   assert.deepEqual(
     [during.lease.command, during.throttleBytesPerSecond, during.cordoned, during.partitions.underReplicated],
@@ -223,16 +223,16 @@ step('step 5: the broker leaves', async () => {
 step('step 6: a dead node blocks other restarts, and returns as a voter with its partitions', async () => {
   await page.loseDisk(third);
   await until(async () => !(await client.admin.nodes()).includes(third.id), 'the dead broker is fenced');
-  await allInformed();
+  await untilMetadataPropagated();
   const error = await millrace.run(`node restart ${first.id} --stop-with false --start-with false --timeout 0`, 1);
   assert.match(error, /Gave up .* can stop: too few other replicas are in sync/);
-  await writer.goesOn(12);
+  await writer.untilMoreAcknowledged(12);
   assert.match(
     await page.next(),
     /Removing directory .* from the quorum[\s\S]*Adding node \d+ as a voter[\s\S]*is back/,
   );
   assert.deepEqual(await voters(), votersOnDisks(three));
-  await assertWhole(third);
+  await assertFullyReplicated(third);
   assert.deepEqual(writer.failures, []);
 });
 
@@ -241,7 +241,7 @@ step('steps 7 and 8: a backup taken under load restores every record and group o
   assert.ok(offsets.length > 0);
   const saved = [...writer.acknowledged];
   assert.match(await page.next(), /is sound/);
-  await writer.goesOn(2);
+  await writer.untilMoreAcknowledged(2);
   await writer.stop();
   for (const host of three) await page.loseDisk(host);
   await page.next(3);

@@ -12,7 +12,7 @@ import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-re
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { bytes, joining } from '../support/apache/group-listener.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
@@ -130,7 +130,7 @@ for (const program of ['millrace', 'apache'] as const) {
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };
     const cluster = await TestCluster.start([controller, ...[coordinator, follower, survivor].map(broker)], t);
     const [port, portAfter] = [cluster.portOf(coordinator), cluster.portOf(survivor)];
-    await eventually(() => isTopicMade(port, 't'), 'the topic');
+    await eventually(() => tryCreateTopic(port, 't'), 'the topic');
     const [[classicId, consumerId], [transactionalId]] = [await idsAt(port, 0), await idsAt(port, 1)];
     const requests = [
       ['__consumer_offsets', await heartbeatOf(port, consumerId!)],

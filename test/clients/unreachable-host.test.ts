@@ -34,7 +34,7 @@ function nodeOn(network: PrivateNetwork, id: number): ClusterNode {
   return new ClusterNode({ id, port, controllerPort }, [], { properties, behind: network.on(id) });
 }
 
-function timesSaid({ running }: ClusterNode, message: string, brokerId: number): number {
+function timesLogged({ running }: ClusterNode, message: string, brokerId: number): number {
   return running.lines.filter((line) => line.includes(message) && line.includes(`"brokerId":${brokerId},`)).length;
 }
 
@@ -51,7 +51,8 @@ test('an unreachable host is replaced even if it ran the active controller, but 
       input,
     );
   };
-  const said = (message: string, id: number): number => nodes.filter((node) => timesSaid(node, message, id) > 0).length;
+  const said = (message: string, id: number): number =>
+    nodes.filter((node) => timesLogged(node, message, id) > 0).length;
 
   const gone = Number(/LeaderId:\s+(\d+)/.exec(await tool('metadata-quorum', 1, 'describe --status'))![1]);
   const [stopped, heir, other] = ids.filter((id) => id !== gone);
@@ -61,7 +62,7 @@ test('an unreachable host is replaced even if it ran the active controller, but 
 
   process.kill(nodes[stopped - 1].pid, 'SIGSTOP');
   await network.run([process.execPath, '-e', fillAcceptQueue, network.addressOf(stopped)]);
-  await network.setCable(gone, 'down');
+  await network.setLinkState(gone, 'down');
   await until(() => said('its host is unreachable from this controller', gone) > 0, 'the vanished broker is fenced');
   process.kill(nodes[stopped - 1].pid, 'SIGCONT');
 
@@ -72,10 +73,10 @@ test('an unreachable host is replaced even if it ran the active controller, but 
   assert.equal(read, 'before\nafter\n');
   // The stopped broker went silent first, but only the disconnected host found it unreachable.
   for (const node of nodes.filter(({ place }) => place.id !== gone)) {
-    assert.equal(timesSaid(node, 'the host of a broker is unreachable', stopped), 0);
+    assert.equal(timesLogged(node, 'the host of a broker is unreachable', stopped), 0);
   }
   for (const id of ids) if (id !== gone) assert.equal(said('fencing a broker', id), 0, `${id} was fenced`);
 
-  await network.setCable(gone, 'up');
-  await until(() => timesSaid(nodes[heir - 1], watched, gone) > 1, 'the broker is back, and is watched again');
+  await network.setLinkState(gone, 'up');
+  await until(() => timesLogged(nodes[heir - 1], watched, gone) > 1, 'the broker is back, and is watched again');
 });

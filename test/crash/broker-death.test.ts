@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeTopicPartitionsResponse } from '#engine/protocol/generated/describe-topic-partitions-response.js';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
 import { type ClusterNode, type Place, reached, startQuorum } from '../support/nodes/cluster.ts';
@@ -21,7 +21,7 @@ async function leaders({ port }: Place): Promise<number[]> {
 
 const nodes = await startQuorum({ after }, 3, longSessions);
 const places = nodes.map(({ place }) => place);
-await eventually(() => isTopicMade(places[0].port, topic, 3, { replicas: 3 }), 'the topic');
+await eventually(() => tryCreateTopic(places[0].port, topic, 3, { replicas: 3 }), 'the topic');
 let died: ClusterNode | undefined;
 
 for (const role of ['a broker', 'the node of the active controller'] as const) {

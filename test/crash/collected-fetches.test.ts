@@ -38,7 +38,7 @@ function collectionsIn(output: string): { before: number; after: number }[] {
 }
 
 /** The fraction of allocated memory that survived the last minor GCs. */
-function keptShare(output: string): number {
+function survivalRatio(output: string): number {
   const collections = collectionsIn(output);
   assert.ok(collections.length >= wantedCollections, output);
   const last = collections.slice(-8);
@@ -53,6 +53,6 @@ test('delayed fetches do not survive a minor GC', async (t) => {
   const untilMs = performance.now() + 60_000;
   const isDone = () => collectionsIn(node.output()).length >= wantedCollections || performance.now() > untilMs;
   await Promise.all(Array.from({ length: partitions }, (_, index) => produceToWaiting(node.port, index, isDone)));
-  const share = keptShare(node.output());
+  const share = survivalRatio(node.output());
   assert.ok(share < 0.05, `${Math.round(share * 100)} % are left`);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { isTopicMade, listTopics, NodeClient, readAll } from '../support/clients/calls.ts';
+import { listTopics, NodeClient, readAll, tryCreateTopic } from '../support/clients/calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
 import { byLength, longTest } from '../support/nodes/run-length.ts';
@@ -65,10 +65,10 @@ longTest('the documented recovery steps for uncorrectable metadata files work', 
         .filter((name) => pattern.test(name))
         .sort()
         .map((name) => join(directory, name));
-    await eventually(() => isTopicMade(cluster.portOf(1), 'first'));
+    await eventually(() => tryCreateTopic(cluster.portOf(1), 'first'));
     await eventually(() => pathsOf(/\.checkpoint$/).length > 1);
     for (const [topic, pattern] of Object.entries({ snapshot: /\.checkpoint$/, state: /^quorum-state$/ })) {
-      await eventually(() => isTopicMade(cluster.portOf(1), topic));
+      await eventually(() => tryCreateTopic(cluster.portOf(1), topic));
       await node.stop();
       const path = pathsOf(pattern).at(-1)!;
       const bytes = readFileSync(path);
@@ -80,6 +80,6 @@ longTest('the documented recovery steps for uncorrectable metadata files work', 
     }
     // The quorum now depends on the vote of the repaired node.
     if (ids.length > 1) await cluster.node(3).stop();
-    await eventually(() => isTopicMade(cluster.portOf(1), 'last'));
+    await eventually(() => tryCreateTopic(cluster.portOf(1), 'last'));
   }
 });

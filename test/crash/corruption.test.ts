@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { batchHeaderBytes } from '../../engine/protocol/batch-layout.ts';
 import { splitBatches } from '../../engine/protocol/records/split-batches.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { PersistentProducer } from '../support/clients/persistent-producer.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
@@ -34,7 +34,7 @@ test('corruption of real files', async (t) => {
     t,
   );
   const options = { replicas: [[1, 2]], configs: { 'min.insync.replicas': '2' } };
-  await eventually(() => isTopicMade(cluster.portOf(1), 'orders', 1, options));
+  await eventually(() => tryCreateTopic(cluster.portOf(1), 'orders', 1, options));
   const producer = new PersistentProducer(cluster.nodes, 'orders', 0);
   for (let count = 0; count < 10; count++) await producer.send();
   producer.close();

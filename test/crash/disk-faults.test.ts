@@ -22,13 +22,13 @@ const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.
 const quick = { 'log.flush.offset.checkpoint.interval.ms': '200' };
 
 /** A node with a separate metadata directory and two data directories, each with two partitions of one topic. */
-class Setting {
+class DiskFaultFixture {
   readonly node: Millrace;
   readonly broken: string;
   readonly metadata: string;
   client!: NodeClient;
   inBroken: readonly number[] = [];
-  inSound: readonly number[] = [];
+  inHealthy: readonly number[] = [];
   readonly acknowledged = [0, 0, 0, 0];
 
   private constructor(node: Millrace, metadata: string, broken: string) {
@@ -37,17 +37,17 @@ class Setting {
     this.broken = broken;
   }
 
-  static async start(t: TestContext, home: string, program?: string): Promise<Setting> {
+  static async start(t: TestContext, home: string, program?: string): Promise<DiskFaultFixture> {
     const [metadata, broken, sound] = ['metadata', 'broken', 'sound'].map((name) => join(home, name));
     const properties = { 'log.dirs': `${broken},${sound}`, 'metadata.log.dir': metadata!, ...quick };
     const node = await startMillrace({ properties, ...(program === undefined ? {} : { program }) }, t);
-    const setting = new Setting(node, metadata!, broken!);
+    const setting = new DiskFaultFixture(node, metadata!, broken!);
     setting.client = await NodeClient.connect(node.port, t);
     await setting.client.createTopic('t', 4);
     for (let partition = 0; partition < 4; partition++) assert.equal(await setting.produce(partition), 0);
     setting.inBroken = partitionsIn(broken!);
-    setting.inSound = partitionsIn(sound!);
-    assert.deepEqual([setting.inBroken.length, setting.inSound.length], [2, 2]);
+    setting.inHealthy = partitionsIn(sound!);
+    assert.deepEqual([setting.inBroken.length, setting.inHealthy.length], [2, 2]);
     return setting;
   }
 
@@ -65,7 +65,7 @@ class Setting {
     for (const partition of this.inBroken)
       await eventually(async () => (await this.client.leader('t', partition)) === -1, 'nobody leads');
     await this.assertRefused();
-    for (const partition of this.inSound) assert.equal(await this.produce(partition), 0);
+    for (const partition of this.inHealthy) assert.equal(await this.produce(partition), 0);
     const lines = () => this.node.lines.filter((line) => line.includes('log directory is offline'));
     await eventually(() => lines().length > 0, 'the line has come');
     const said = lines();
@@ -106,7 +106,7 @@ function partitionsIn(directory: string): number[] {
 }
 
 test('a failed write takes only its directory offline, with one log line', async (t) => {
-  const setting = await Setting.start(t, tempDirFor(t), faultyNode);
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t), faultyNode);
   for (const code of ['ENOSPC', 'EIO', 'EROFS', 'EOTHER'] satisfies DiskErrorCode[]) {
     await t.test(code, async () => {
       setFault(setting.broken, 'write', true, code);
@@ -121,7 +121,7 @@ test('a failed write takes only its directory offline, with one log line', async
 });
 
 test('a failed sync takes its directory offline, and loses no record acknowledged after a sync', async (t) => {
-  const setting = await Setting.start(t, tempDirFor(t), faultyNode);
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t), faultyNode);
   assert.equal(await setting.client.configure('t', { 'flush.messages': '1' }), 0);
   for (let n = 0; n < 5; n++)
     for (const partition of setting.inBroken) assert.equal(await setting.produce(partition), 0);
@@ -134,7 +134,7 @@ test('a failed sync takes its directory offline, and loses no record acknowledge
 });
 
 test('a directory that vanishes goes offline, and is intact when it returns', async (t) => {
-  const setting = await Setting.start(t, tempDirFor(t));
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t));
   await rename(setting.broken, `${setting.broken}.aside`);
   await setting.untilOffline();
   await setting.node.stop();
@@ -146,7 +146,7 @@ test('a directory that vanishes goes offline, and is intact when it returns', as
 });
 
 test('a directory that becomes read-only goes offline, and is intact once it is writable again', async (t) => {
-  const setting = await Setting.start(t, tempDirFor(t));
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t));
   const undo = await makeReadOnly(setting.broken);
   try {
     await setting.untilOffline();
@@ -158,7 +158,7 @@ test('a directory that becomes read-only goes offline, and is intact once it is 
 });
 
 test('a corrupt batch fails only the reads that include it, and is readable once repaired', async (t) => {
-  const setting = await Setting.start(t, tempDirFor(t));
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t));
   const partition = setting.inBroken[0]!;
   for (let n = 0; n < 3; n++) assert.equal(await setting.produce(partition), 0);
   const path = join(setting.broken, `t-${partition}`, '00000000000000000000.log');
@@ -186,14 +186,14 @@ test('a corrupt batch fails only the reads that include it, and is readable once
 
 test('a file size limit takes directories offline without killing the process', async (t) => {
   if (findProgram('prlimit') === null) return void skipForWant(t, 'prlimit');
-  const setting = await Setting.start(t, tempDirFor(t));
+  const setting = await DiskFaultFixture.start(t, tempDirFor(t));
   await limitFiles(setting.node, 40_000);
   const [partition] = setting.inBroken;
   await eventually(
     async () => (await setting.produce(partition!)) === errorCode.KAFKA_STORAGE_ERROR,
     'the file is full',
   );
-  for (const other of setting.inSound) assert.equal(await setting.produce(other), 0);
+  for (const other of setting.inHealthy) assert.equal(await setting.produce(other), 0);
   assert.ok(setting.node.isRunning);
   await setting.node.kill();
   await setting.checkRestarted(t);
@@ -236,7 +236,7 @@ test('without a reserve, a log directory that a producer fills is reported as fu
 });
 
 async function endWithTheMetadataLog(t: TestContext, home: string, isMounted: boolean): Promise<void> {
-  const setting = await Setting.start(t, home);
+  const setting = await DiskFaultFixture.start(t, home);
   if (isMounted) writeFileSync(join(setting.metadata, 'ballast'), new Uint8Array(900_000));
   else await limitFiles(setting.node, 60_000);
   const made = await makeTopicsUntilTheEnd(setting.client);

@@ -8,7 +8,7 @@ import { connect } from '../../client/client.ts';
 import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../native-bindings/checksum.ts';
 import { NodeClient, readAll } from '../support/clients/calls.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
@@ -36,7 +36,7 @@ test('compaction, log moves and mirrors leave a full disk online, and resume', a
   ]);
   const [local, remote] = await Promise.all([node, source].map(({ port }) => NodeClient.connect(port, t)));
   await using client = await connect({ bootstrap: node.bootstrap });
-  const millrace = new MillraceHere(node.bootstrap);
+  const millrace = new InProcessCli(node.bootstrap);
   const write = async (to: NodeClient, topic: string, keys: string): Promise<void> => {
     for (const key of keys) {
       const batch = new BatchBuilder({}).append(Date.now(), Buffer.from(key), new Uint8Array(500_000)).build(checksum);

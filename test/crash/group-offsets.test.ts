@@ -6,7 +6,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { OffsetCommitResponse } from '#engine/protocol/generated/offset-commit-response.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
-import { awaitCoordinator, Listener } from '../support/apache/group-listener.ts';
+import { awaitCoordinator, RecordingClient } from '../support/apache/group-listener.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
 import { EmbeddedNode } from '../support/nodes/embedded-node.ts';
@@ -48,7 +48,7 @@ async function commit(
 }
 
 async function offsets(port: number): Promise<Map<string, bigint>> {
-  const listener = new Listener(port, new Map());
+  const listener = new RecordingClient(port, new Map());
   try {
     for (;;) {
       const asked = groups.map((groupId) => ({ groupId, topics: [{ name: 't', partitionIndexes: [0] }] }));
@@ -66,7 +66,7 @@ async function offsets(port: number): Promise<Map<string, bigint>> {
 }
 
 async function prepare(node: { readonly port: number }): Promise<void> {
-  const listener = new Listener(node.port, new Map());
+  const listener = new RecordingClient(node.port, new Map());
   const topics = [{ name: 't', numPartitions: 1, replicationFactor: 1 }];
   await listener.ask(apiKey.CreateTopics, 7, { topics, timeoutMs: 30_000 });
   await awaitCoordinator(listener);
@@ -100,17 +100,17 @@ test('shard crashes during offset commits affect no other shard, and lose no ack
   let isOver = false;
   const load = groups.map((groupId) => commitOnAndOn(node.port, groupId, acknowledged, () => isOver));
   const sum = (): bigint => [...acknowledged.values()].reduce((all, offset) => all + offset, 0n);
-  const goesOn = async (): Promise<void> => {
+  const untilMoreAcknowledged = async (): Promise<void> => {
     const before = sum();
     await until(() => sum() > before + 200n);
   };
   try {
     for (let death = 0; death < 6; death++) {
-      await goesOn();
+      await untilMoreAcknowledged();
       await node.inflict({ shard: death % 2, kind: 'throw' });
       await until(() => node.deaths() > death);
     }
-    await goesOn();
+    await untilMoreAcknowledged();
   } finally {
     isOver = true;
     await Promise.all(load);
@@ -146,7 +146,7 @@ test('a commit that fits max.message.bytes only when compressed is accepted, and
   const partitions = Array.from({ length: count }, (_, partitionIndex) => {
     return { partitionIndex, committedOffset: BigInt(partitionIndex + 1), committedMetadata: 'm'.repeat(4000) };
   });
-  const first = new Listener(node.port, new Map());
+  const first = new RecordingClient(node.port, new Map());
   await awaitCoordinator(first);
   first.close();
   const client = await TestConnection.connect(node.port);
@@ -161,7 +161,7 @@ test('a commit that fits max.message.bytes only when compressed is accepted, and
   client.close();
   await node.stop();
   await node.restart();
-  const listener = new Listener(node.port, new Map());
+  const listener = new RecordingClient(node.port, new Map());
   const partitionIndexes = partitions.map(({ partitionIndex }) => partitionIndex);
   const asked = { groups: [{ groupId: 'large', topics: [{ name: 't', partitionIndexes }] }] };
   let read: OffsetFetchResponse['groups'][number] | undefined;

@@ -197,7 +197,7 @@ test('a node with tiered storage scales by load, and uploads and reads follow ha
   try {
     for (let round = 0; round < byLength(3, 20) || placement.handoffs < 10; round++) {
       await topic.write(100);
-      await topic.leftDisk();
+      await topic.untilOnlyRemote();
     }
   } finally {
     clearInterval(keepMoving);

@@ -137,7 +137,7 @@ async function produceById(client: TestConnection, topicId: string, value: strin
   return response.responses[0]!.partitionResponses[0]!.errorCode;
 }
 
-interface FetchChoices {
+interface FetchByIdOptions {
   readonly fetchOffset?: bigint;
   readonly maxWaitMs?: number;
   readonly sessionId?: number;
@@ -149,7 +149,7 @@ interface FetchChoices {
 function fetchById(
   client: TestConnection,
   topicId: string,
-  choices: FetchChoices = {},
+  choices: FetchByIdOptions = {},
   version = 13,
 ): Promise<FetchResponse> {
   const { fetchOffset = 0n, maxWaitMs = 100, sessionId = 0, sessionEpoch = -1, replicaState } = choices;

@@ -78,7 +78,7 @@ for (const [fault, configs] of [
     await client.createTopic('t', 4, { configs: configs });
     assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
     const inBroken = logsIn(broken!, 't');
-    const inSound = logsIn(sound!, 't');
+    const inHealthy = logsIn(sound!, 't');
     assert.equal(inBroken.length, 2);
     setFault(broken!, fault, true);
     const { errorCode: refused } = await client.produce('t', inBroken[0]!);
@@ -87,7 +87,7 @@ for (const [fault, configs] of [
     // The other partition has had no write since the fault, but fails with its directory.
     const after = await produceToAll(client, 't', 4);
     for (const partition of inBroken) assert.equal(after[partition], errorCode.KAFKA_STORAGE_ERROR);
-    for (const partition of inSound) assert.equal(after[partition], 0);
+    for (const partition of inHealthy) assert.equal(after[partition], 0);
     for (const partition of inBroken)
       assert.equal(await client.fetchError('t', partition), errorCode.KAFKA_STORAGE_ERROR);
     const described = await client.logDirs();
@@ -138,7 +138,7 @@ async function fillUp(t: TestContext, directories: readonly string[], isMounted:
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
   const [inFull] = logsIn(full!, 't');
-  const [inSound] = logsIn(sound!, 't');
+  const [inHealthy] = logsIn(sound!, 't');
   let acknowledged = 1;
   for (;;) {
     const response = await client.produce('t', inFull!, { valueBytes: 50_000 });
@@ -150,7 +150,7 @@ async function fillUp(t: TestContext, directories: readonly string[], isMounted:
     if (!isMounted && acknowledged === 10) setFault(full!, 'write', true);
     assert.ok(acknowledged < 100, 'the file system never filled up');
   }
-  assert.equal((await client.produce('t', inSound!)).errorCode, 0);
+  assert.equal((await client.produce('t', inHealthy!)).errorCode, 0);
   await node.stop();
   if (isMounted) await runCommand('mount', ['-o', 'remount,size=4m', full!]);
   else setFault(full!, 'write', false);

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { residentMb } from '../../cli/millrace/bench/cluster/process-stats.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import type { BusyReport } from './many-connections.ts';
 
 const idleCount = Number(process.env.MILLRACE_IDLE_CONNECTIONS ?? 5000);
@@ -24,7 +24,7 @@ test(`a node serves ${idleCount} idle and ${busyCount} busy connections without 
   const program = join(import.meta.dirname, './many-connections.ts');
   const args = [node.port, idleCount, busyCount, seconds, 'busy', partitions].map(String);
   const client = spawn(process.execPath, [program, ...args], { stdio: ['pipe', 'pipe', 'inherit'] });
-  dieWithUs(client);
+  killOnExit(client);
   t.after(() => client.kill('SIGKILL'));
   const lines = createInterface({ input: client.stdout })[Symbol.asyncIterator]();
   const next = async <T>(): Promise<T> => {

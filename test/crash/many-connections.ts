@@ -65,11 +65,11 @@ async function runBusy(idle: readonly TestConnection[], busy: readonly TestConne
 const [port, idleCount, busyCount, seconds] = process.argv.slice(2, 6).map(Number) as [number, number, number, number];
 const topic = process.argv[6]!;
 const partitions = Number(process.argv[7]);
-const say = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
+const printLine = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
 
 const idle = await open(port, idleCount);
-say({ idle: idle.length });
+printLine({ idle: idle.length });
 await once(createInterface({ input: process.stdin }), 'line');
 const busy = await open(port, busyCount);
-say(await runBusy(idle, busy));
+printLine(await runBusy(idle, busy));
 process.exit(0);

@@ -23,7 +23,7 @@ async function describeTopics(client: NodeClient): Promise<string[]> {
   return response.topics.map(({ name, topicId, partitions }) => `${name} ${topicId} ${partitions.length}`).sort();
 }
 
-async function inTurn(names: readonly string[], change: (some: string[]) => Promise<number[]>): Promise<void> {
+async function inBatches(names: readonly string[], change: (some: string[]) => Promise<number[]>): Promise<void> {
   for (let at = 0; at < names.length; at += perRequest) {
     const codes = await change(names.slice(at, at + perRequest));
     assert.deepEqual(new Set(codes), new Set([0]));
@@ -41,11 +41,11 @@ test('thousands of created, deleted and recreated topics survive snapshots, a ki
   const names = Array.from({ length: topics }, (_, n) => `topic-${n}`);
   const create = (some: string[]) =>
     client.requestTopics(some.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })));
-  await inTurn(names, create);
+  await inBatches(names, create);
   assert.equal((await client.produce('topic-0', 0, { count: 3 })).errorCode, 0);
   const odd = names.filter((_, n) => n % 2 === 1);
-  await inTurn(odd, (some) => client.deleteTopics(some));
-  await inTurn(odd, create);
+  await inBatches(odd, (some) => client.deleteTopics(some));
+  await inBatches(odd, create);
   const before = await describeTopics(client);
   assert.equal(before.length, topics);
   await eventually(() => metadataFiles(node, '.checkpoint').some((offset) => offset > 5000), 'a snapshot is written');

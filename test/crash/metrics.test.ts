@@ -10,11 +10,11 @@ import { errorCode } from '../../engine/protocol/errors.ts';
 import { apiKey } from '../../engine/protocol/generated/api-rows.js';
 import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
 import { privateApiKey } from '../../engine/protocol/private-api-keys.ts';
-import { awaitCoordinator, commitOf, deletion, joining, Listener } from '../support/apache/group-listener.ts';
+import { awaitCoordinator, commitOf, deletion, joining, RecordingClient } from '../support/apache/group-listener.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { EmbeddedNode } from '../support/nodes/embedded-node.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
@@ -156,7 +156,7 @@ test('group metrics report states, offsets and activity', async (t) => {
     'offsets.topic.num.partitions': '1',
   });
   await createTopic(node.port, 'a', 1);
-  const listener = new Listener(node.port, new Map());
+  const listener = new RecordingClient(node.port, new Map());
   t.after(() => listener.close());
   await awaitCoordinator(listener);
   const manager = 'kafka_coordinator_group_groupmetadatamanager_';
@@ -280,7 +280,7 @@ test('a schema topic that can expire shows in the metrics and in status until it
     'millrace.metrics.listener': `http://127.0.0.1:${port}`,
     'millrace.http.listeners': registry,
   };
-  const millrace = new MillraceHere((await startMillrace({ properties }, t)).bootstrap);
+  const millrace = new InProcessCli((await startMillrace({ properties }, t)).bootstrap);
   const untilRefused = (value: number, status: number) =>
     eventually(async () => {
       const response = await fetch(`${registry}/subjects`);

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../client/client.ts';
 import { type Cluster, startCluster } from '../../embed/index.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { untilFailed, untilMirrored } from '../support/clients/mirrored-logs.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
@@ -20,7 +20,7 @@ const properties = {
 const start = () => startCluster({ nodes: 3, properties, directory: tempDirFor({ after }), logLevel: 'silent' });
 const [east, west] = await Promise.all([start(), start()]);
 const [source, local] = await Promise.all([east, west].map(({ address }) => connect({ bootstrap: address })));
-const [atEast, atWest] = [east, west].map(({ address }) => new MillraceHere(address));
+const [atEast, atWest] = [east, west].map(({ address }) => new InProcessCli(address));
 const stop = () => Promise.all([source.close(), local.close(), east.stop(), west.stop()]);
 
 const nodeOf = (cluster: Cluster, id: number) => cluster.nodes.find((node) => node.id === id)!;

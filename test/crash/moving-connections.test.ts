@@ -14,7 +14,7 @@ import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts'
 import { freePorts } from '../support/nodes/free-port.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 
@@ -24,7 +24,7 @@ const rounds = byLength(60, 200);
 /** Long enough for a client to re-authenticate at 85 % of the session lifetime, even on a busy machine. */
 const sessionMs = 20_000;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 
 async function startNode(t: TestContext) {
   const [controllerPort, ...ports] = await freePorts(1 + protocols.length);
@@ -58,7 +58,7 @@ async function startNode(t: TestContext) {
 }
 
 /** Moves all connections to one shard, and waits until it has `count` and the others have none. */
-async function gather(node: EmbeddedNode, to: number, count: number): Promise<void> {
+async function moveConnectionsTo(node: EmbeddedNode, to: number, count: number): Promise<void> {
   const deadline = performance.now() + waitTimeoutMs;
   for (;;) {
     const counts = (await node.stats()).map(({ connections }) => connections);
@@ -87,7 +87,7 @@ test('connections move between threads', { skip }, async (t) => {
         await until(() => load.produced > 0, 'the producer has begun');
         for (let round = 0, to = 0; round < rounds && !load.isStopping; round++) {
           to = (to + 1 + random.below(shards - 1)) % shards;
-          await gather(node, to, 2);
+          await moveConnectionsTo(node, to, 2);
           await sleep(random.below(4));
         }
       };
@@ -103,8 +103,8 @@ test('connections move between threads', { skip }, async (t) => {
   await t.test('a client re-authenticates on the new shard with its original mechanism and principal', async () => {
     await using client = await open('SASL_SSL');
     await client.authenticate(ownAuthentication('PLAIN'));
-    await gather(node, 0, 1);
-    await gather(node, 1, 1);
+    await moveConnectionsTo(node, 0, 1);
+    await moveConnectionsTo(node, 1, 1);
     await assert.rejects(
       client.authenticate(ownAuthentication('PLAIN', { username: 'alice', password: 'a' })),
       /from User.admin: User.alice/,
@@ -112,21 +112,21 @@ test('connections move between threads', { skip }, async (t) => {
     await using other = await open('SASL_SSL');
     await client.close();
     await other.authenticate(ownAuthentication('PLAIN'));
-    await gather(node, 0, 1);
-    await gather(node, 2, 1);
+    await moveConnectionsTo(node, 0, 1);
+    await moveConnectionsTo(node, 2, 1);
     await other.authenticate(ownAuthentication('PLAIN'));
-    await gather(node, 1, 1);
+    await moveConnectionsTo(node, 1, 1);
   });
 
   await t.test('moves leak no resources', async () => {
-    await gather(node, 0, 0);
+    await moveConnectionsTo(node, 0, 0);
     const before = resourcesInUse(await node.quietStats());
     const clients = await Promise.all(Array.from({ length: 20 }, () => open('SSL')));
     await Promise.all(clients.map((client) => client.call(apiKey.ApiVersions, 0, {})));
-    for (const to of [0, 1, 2]) await gather(node, to, clients.length);
+    for (const to of [0, 1, 2]) await moveConnectionsTo(node, to, clients.length);
     await Promise.all(clients.map((client) => client.call(apiKey.ApiVersions, 0, {})));
     await Promise.all(clients.map((client) => client.close()));
-    await gather(node, 0, 0);
+    await moveConnectionsTo(node, 0, 0);
     assert.deepEqual(resourcesInUse(await node.quietStats()), before);
     assert.deepEqual([node.deaths(), node.fatal], [0, []]);
   });

@@ -47,7 +47,7 @@ async function produceOk(client: NodeClient, topic: string): Promise<void> {
   assert.equal(code, 0);
 }
 
-function moved(client: NodeClient, topic: string, path: string): Promise<true> {
+function untilMoved(client: NodeClient, topic: string, path: string): Promise<true> {
   return eventually(async () => {
     const { current, future } = await client.placeOf(topic, 0);
     return current === path && future === null;
@@ -63,7 +63,7 @@ test('a log move during produces and fetches loses no records', async (t) => {
   assert.deepEqual(await client.moveLogs(b, 't', [0]), [0]);
   let produced = 60;
   let isMoved = false;
-  const end = moved(client, 't', b).then(() => {
+  const end = untilMoved(client, 't', b).then(() => {
     isMoved = true;
   });
   const other = await NodeClient.connect(node.port, t);
@@ -121,7 +121,7 @@ test('a throttled move is visible, can be redirected or cancelled, and resumes a
   const again = await NodeClient.connect(node.port, t);
   assert.deepEqual(await again.placeOf('t', 0), { current: a, future: b });
   assert.equal(await again.setBrokerConfig(throttle, '100000000'), 0);
-  await moved(again, 't', b);
+  await untilMoved(again, 't', b);
   const records = await again.read('t');
   assert.equal(records.length, 600);
 });
@@ -161,7 +161,7 @@ test('a log whose directory fails during a move is offline until a restart', asy
   await node.restart();
   const again = await NodeClient.connect(node.port, t);
   assert.equal(await again.setBrokerConfig(throttle, '100000000'), 0);
-  await moved(again, 't', b);
+  await untilMoved(again, 't', b);
   assert.equal((await again.read('t')).length, 600);
 });
 
@@ -220,7 +220,7 @@ test('kill -9 at any point of a move under load loses no acknowledged record, an
   }
   const last = await NodeClient.connect(node.port, t);
   const { current, future } = await last.placeOf('t', 0);
-  await moved(last, 't', future ?? current!);
+  await untilMoved(last, 't', future ?? current!);
   assert.equal((await last.read('t')).length, acknowledgedEnd);
   const places = () => [a, b].filter((path) => namesIn(path).includes('t-0'));
   // The old log is renamed only after the future log has taken its name.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { isTopicMade, listTopics } from '../support/clients/calls.ts';
+import { listTopics, tryCreateTopic } from '../support/clients/calls.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
 import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
@@ -28,13 +28,13 @@ async function catchesUp({ place }: ClusterNode): Promise<void> {
 test('after kill -9 of the active controller, a new leader creates topics and the killed node catches up', async (t) => {
   const first = await leaderOf(places);
   assert.deepEqual([...first.ends.keys()].sort(), [1, 2, 3]);
-  await eventually(() => isTopicMade(places[0].port, 'before'), 'a first topic');
+  await eventually(() => tryCreateTopic(places[0].port, 'before'), 'a first topic');
 
   const killed = nodes.find(({ place }) => place.id === first.leaderId)!;
   const others = nodes.filter((node) => node !== killed);
   await killed.kill();
   const atMs = performance.now();
-  await eventually(() => isTopicMade(others[0].place.port, 'after'), 'a topic after the leader is gone');
+  await eventually(() => tryCreateTopic(others[0].place.port, 'after'), 'a topic after the leader is gone');
   t.diagnostic(`a topic was made ${Math.round(performance.now() - atMs)} ms after the kill`);
   const second = await leaderOf(others.map(({ place }) => place));
   assert.notEqual(second.leaderId, first.leaderId);
@@ -42,7 +42,7 @@ test('after kill -9 of the active controller, a new leader creates topics and th
 
   await killed.start();
   await catchesUp(killed);
-  await eventually(() => isTopicMade(killed.place.port, 'returned'), 'a topic by the returned one');
+  await eventually(() => tryCreateTopic(killed.place.port, 'returned'), 'a topic by the returned one');
 });
 
 test('a node that falls behind the log start offset loads the snapshot and then the log', async () => {
@@ -58,7 +58,7 @@ test('a node that falls behind the log start offset loads the snapshot and then 
       .findLast((name) => name.endsWith('.log'))!;
   const [lastHere, lastThere] = [last(leader), last(away)];
   for (let n = 0; existsSync(join(logOf(leader), lastHere)); n++) {
-    await eventually(() => isTopicMade(leader.place.port, `topic-${n}-${'x'.repeat(200)}`), 'a topic');
+    await eventually(() => tryCreateTopic(leader.place.port, `topic-${n}-${'x'.repeat(200)}`), 'a topic');
   }
   await away.start();
   await catchesUp(away);
@@ -80,7 +80,7 @@ test('a graceful stop hands leadership over', async (t) => {
   await stopped.stop();
   const second = await leaderOf(others.map(({ place }) => place));
   assert.equal(second.leaderEpoch, first.leaderEpoch + 1, 'one election, won at once');
-  await eventually(() => isTopicMade(others[0].place.port, 'after'), 'a topic after the hand-over');
+  await eventually(() => tryCreateTopic(others[0].place.port, 'after'), 'a topic after the hand-over');
 });
 
 test('a five-node quorum survives the loss of two nodes, including the leader', async (t) => {
@@ -90,6 +90,6 @@ test('a five-node quorum survives the loss of two nodes, including the leader', 
   const killed = five.filter((node) => node.place.id === leaderId || node === another);
   await Promise.all(killed.map((node) => node.kill()));
   const alive = five.filter((node) => !killed.includes(node)).map(({ place }) => place);
-  for (const { id, port } of alive) await eventually(() => isTopicMade(port, `by-${id}`), `a topic by ${id}`);
+  for (const { id, port } of alive) await eventually(() => tryCreateTopic(port, `by-${id}`), `a topic by ${id}`);
   assert.notEqual((await leaderOf(alive)).leaderId, leaderId);
 });

@@ -6,24 +6,24 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { cleanShutdownFileName } from '../../engine/log/checkpoints.ts';
 import type { Health } from '../../engine/metrics/health.ts';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { describeQuorum, leaderOf } from '../support/clients/quorum-calls.ts';
-import { ClusterNode, freePlaces, startAll, startQuorum } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, startAll, startQuorum } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { runRefusedMillrace } from '../support/nodes/millrace.ts';
 import { getPage } from '../support/nodes/read-metrics.ts';
-import { dieWithUs } from '../support/nodes/run-command.ts';
+import { killOnExit } from '../support/nodes/run-command.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 test('two brokers observe three dedicated controllers, and survive the loss of the active one', async (t) => {
-  const controllers = await freePlaces(3);
-  const brokers = await freePlaces(2, 11);
+  const controllers = await freeNodePorts(3);
+  const brokers = await freeNodePorts(2, 11);
   const nodes = [
     ...controllers.map((place) => new ClusterNode(place, controllers, { roles: 'controller' })),
     ...brokers.map((place) => new ClusterNode(place, controllers, { roles: 'broker' })),
   ];
   await startAll(t, nodes);
-  await eventually(() => isTopicMade(brokers[0]!.port, 'before'), 'a topic');
+  await eventually(() => tryCreateTopic(brokers[0]!.port, 'before'), 'a topic');
   const first = await leaderOf(controllers);
   await eventually(async () => {
     const { observers } = await leaderOf(controllers);
@@ -31,7 +31,7 @@ test('two brokers observe three dedicated controllers, and survive the loss of t
   }, 'both brokers observe');
   const killed = nodes.find(({ place }) => place.id === first.leaderId)!;
   await killed.running.kill();
-  await eventually(() => isTopicMade(brokers[1]!.port, 'after'), 'a topic after the leader is gone');
+  await eventually(() => tryCreateTopic(brokers[1]!.port, 'after'), 'a topic after the leader is gone');
   const second = await leaderOf(controllers.filter(({ id }) => id !== first.leaderId));
   assert.notEqual(second.leaderId, first.leaderId);
   await killed.running.restart();
@@ -39,7 +39,7 @@ test('two brokers observe three dedicated controllers, and survive the loss of t
 });
 
 test('a broker whose only controller is gone stays healthy for clients, and warns until it is back', async (t) => {
-  const [[place], [brokerPlace], [port]] = [await freePlaces(1), await freePlaces(1, 11), await freePorts(1)];
+  const [[place], [brokerPlace], [port]] = [await freeNodePorts(1), await freeNodePorts(1, 11), await freePorts(1)];
   const properties = {
     'millrace.metrics.listener': `http://127.0.0.1:${port}`,
     'broker.heartbeat.interval.ms': '200',
@@ -65,7 +65,7 @@ test('a broker whose only controller is gone stays healthy for clients, and warn
 });
 
 test('an unformatted node of a multi-voter quorum refuses to start, as in Apache Kafka', async (t) => {
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const node = new ClusterNode(places[0]!, places);
   t.after(() => node.end());
   const { code, stderr } = await runRefusedMillrace([node.file]);
@@ -74,7 +74,7 @@ test('an unformatted node of a multi-voter quorum refuses to start, as in Apache
 });
 
 test('an empty node configured with a single remote controller does not form its own cluster', async (t) => {
-  const places = await freePlaces(1);
+  const places = await freeNodePorts(1);
   const { controllerPort } = places[0]!;
   const bootstrap = `127.0.0.2:${controllerPort}`;
   const properties = { 'controller.quorum.bootstrap.servers': bootstrap };
@@ -102,13 +102,13 @@ test('a node that is stopped while waiting for a quorum keeps its clean shutdown
 });
 
 test('under nohup a closed terminal does not end a node that still waits for its quorum', async (t) => {
-  const places = await freePlaces(2);
+  const places = await freeNodePorts(2);
   const node = new ClusterNode(places[0]!, places);
   t.after(() => node.end());
   await node.format();
   const script = join(import.meta.dirname, '../../bin/kafka-server-start.sh');
   const child = spawn('nohup', [script, node.file], { stdio: 'ignore' });
-  dieWithUs(child);
+  killOnExit(child);
   const ended = new Promise((resolve) => child.once('exit', resolve));
   await eventually(async () => {
     await describeQuorum(node.place.controllerPort);

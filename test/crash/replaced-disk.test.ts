@@ -7,7 +7,7 @@ import type { ElectLeadersResponse } from '#engine/protocol/generated/elect-lead
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
 /** Slow brokers never time out here. Dead ones are detected by their closed connections. */
@@ -15,9 +15,9 @@ const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.ma
 const unclean = 1;
 
 test('a broker with a replaced disk does not lead until it has caught up, even if it was the last in the ISR', async (t) => {
-  const controllers = await freePlaces(1);
+  const controllers = await freeNodePorts(1);
   const controller = new ClusterNode(controllers[0]!, controllers, { roles: 'controller', properties });
-  const places = await freePlaces(2, 11);
+  const places = await freeNodePorts(2, 11);
   const brokers = places.map((place) => new ClusterNode(place, controllers, { roles: 'broker', properties }));
   const [replaced, other] = brokers as [ClusterNode, ClusterNode];
   await startAll(t, [controller, ...brokers]);

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
-import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
 /** Every broker leads one partition and follows another, so the kill order does not matter. */
@@ -28,8 +28,8 @@ const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.ma
 
 /** Starts three dedicated controllers and three brokers. */
 async function startBrokers(t: TestContext): Promise<ClusterNode[]> {
-  const voters = await freePlaces(3);
-  const places = await freePlaces(3, 11);
+  const voters = await freeNodePorts(3);
+  const places = await freeNodePorts(3, 11);
   const brokers = places.map((place) => new ClusterNode(place, voters, { roles: 'broker', properties }));
   const controllers = voters.map((place) => new ClusterNode(place, voters, { roles: 'controller', properties }));
   await startAll(t, [...controllers, ...brokers]);

@@ -27,7 +27,7 @@ function marked(client: number, number: number, bytes = 100): Buffer {
   return value;
 }
 
-function isWhole(value: Buffer): boolean {
+function isIntact(value: Buffer): boolean {
   return value.length > 4 && value.subarray(4).every((byte) => byte === value[4]);
 }
 
@@ -53,7 +53,7 @@ test('two shards serve 16 connections that each have 2,000 one-record requests i
   for (let partition = 0; partition < partitions; partition++) {
     const lastOf = new Map<number, number>();
     for (const value of await readAll(node.port, 'flood', partition)) {
-      assert.ok(isWhole(value), 'a record is as its client sent it');
+      assert.ok(isIntact(value), 'a record is as its client sent it');
       const number = value.readUInt32BE(0);
       const client = value[4]! - 1;
       assert.ok(number > (lastOf.get(client) ?? -1), 'records of a connection keep their order');
@@ -94,7 +94,7 @@ test('connections that are reset in the middle of produces, fetches and long pol
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
   for (let partition = 0; partition < partitions; partition++) {
     const values = await readAll(node.port, 'resets', partition);
-    assert.ok(values.every(isWhole), 'every record is as its client sent it');
+    assert.ok(values.every(isIntact), 'every record is as its client sent it');
   }
   witness.close();
   assert.deepEqual(node.fatal, []);
@@ -116,7 +116,7 @@ function sendMany(
     return Array.from({ length: 20 }, async () => {
       const fetched = await fetch(client, 'resets', startsOf(ends));
       for (const { records } of fetched.responses[0]!.partitions) {
-        for (const { value } of recordsIn(records ?? new Uint8Array(0))) assert.ok(isWhole(value), String(node.port));
+        for (const { value } of recordsIn(records ?? new Uint8Array(0))) assert.ok(isIntact(value), String(node.port));
       }
     });
   }

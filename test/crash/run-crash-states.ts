@@ -4,8 +4,8 @@
  * has more than `--subsets` unsynced changes, `--drops` of its states are sampled.
  */
 import { parseArgs } from 'node:util';
-import { keepRun } from '../support/nodes/recovery-results.ts';
-import { type ExploredLife, exhaustive, explore } from './states/crash-life.ts';
+import { recordRun } from '../support/nodes/recovery-results.ts';
+import { type ExplorationResult, exhaustive, explore } from './states/crash-life.ts';
 import { lives } from './states/lives.ts';
 
 const { values } = parseArgs({
@@ -21,8 +21,8 @@ const firstSeed = Number(values.seed);
 const seeds = Number(values.seeds);
 const choices = { ...exhaustive, allSubsetsUpTo: Number(values.subsets), dropsPerStep: Number(values.drops) };
 
-await keepRun('crash-states', { firstSeed, seeds, ...choices }, async () => {
-  const explored: (ExploredLife & { readonly life: string; readonly seed: number })[] = [];
+await recordRun('crash-states', { firstSeed, seeds, ...choices }, async () => {
+  const explored: (ExplorationResult & { readonly life: string; readonly seed: number })[] = [];
   for (const { name, life } of lives.filter((each) => each.name.includes(values.life))) {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       explored.push({ life: name, seed, ...(await explore(name, life, seed, choices)) });

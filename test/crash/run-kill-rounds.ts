@@ -4,10 +4,10 @@
  */
 import { parseArgs } from 'node:util';
 import { runKillRounds } from '../support/nodes/kill-rounds.ts';
-import { keepRun } from '../support/nodes/recovery-results.ts';
+import { recordRun } from '../support/nodes/recovery-results.ts';
 
 const { values } = parseArgs({
   options: { rounds: { type: 'string', default: '50' }, seed: { type: 'string', default: '9' } },
 });
 const options = { rounds: Number(values.rounds), seed: Number(values.seed) };
-await keepRun('kill-rounds', options, (t) => runKillRounds(options, t));
+await recordRun('kill-rounds', options, (t) => runKillRounds(options, t));

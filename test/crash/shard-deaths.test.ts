@@ -38,7 +38,7 @@ test(`killing a shard ${times} times under idempotent load neither loses nor dup
   assert.deepEqual(node.fatal, []);
   assert.ok(load.retries > 0, 'deaths were felt');
   assert.ok(watch.looks > 20);
-  assert.deepEqual(watch.wentBack, []);
+  assert.deepEqual(watch.regressions, []);
   for (let partition = 0; partition < partitions; partition++) {
     const values = (await readAll(node.port, 'deaths', partition)).map(String);
     assert.deepEqual(values.toSorted(), load.acknowledged[partition]!.toSorted());

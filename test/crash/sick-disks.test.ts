@@ -26,7 +26,7 @@ const ids = [1, 2, 3];
 const patient = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
 const configs = { 'min.insync.replicas': '2', 'segment.bytes': String(mib), 'file.delete.delay.ms': '0' };
 
-function becomes(cluster: TestCluster, leader: number | null, inSync: number): Promise<void> {
+function untilPartitionState(cluster: TestCluster, leader: number | null, inSync: number): Promise<void> {
   return until(async () => {
     const [partition] = await viewTopic([cluster.node(2)], 't');
     return partition?.isr.length === inSync && (leader === null || partition.leader === leader);
@@ -53,7 +53,7 @@ test('full disks reject produces, while fetches, commits, markers and deletions 
 
     const { bavail, bsize } = statfsSync(volumes[0]);
     writeFileSync(join(volumes[0], 'ballast'), new Uint8Array(bavail * bsize - 1.9 * mib));
-    await becomes(cluster, 2, 2);
+    await untilPartitionState(cluster, 2, 2);
     await producer.send();
     const [warning] = await unwritableDirectories(client);
     assert.match(warning.what, /1\/data of broker 1 is full and rejects producers: .* 2.1 MB are reserved/);
@@ -76,7 +76,7 @@ test('full disks reject produces, while fetches, commits, markers and deletions 
     assert.deepEqual(await leader.deleteRecords('t', 0, length - 3), { code: 0, low: length - 3 });
     await producer.send();
     rmSync(join(volumes[0], 'ballast'));
-    await becomes(cluster, null, 3);
+    await untilPartitionState(cluster, null, 3);
     assert.ok(cluster.nodes.every(({ isRunning }) => isRunning));
   } finally {
     for (const path of volumes) await unmount(path);
@@ -99,14 +99,14 @@ test('a hung disk loses its leaderships, and regains them', { skip: process.plat
   writeFileSync(toggle, '1', { flag: 'r+' });
   producer.start();
   try {
-    await becomes(cluster, null, 2);
+    await untilPartitionState(cluster, null, 2);
     const before = producer.acknowledged.length;
     await until(() => producer.acknowledged.length > before + 20);
   } finally {
     writeFileSync(toggle, '0', { flag: 'r+' });
     await producer.stop();
   }
-  await becomes(cluster, 1, 3);
+  await untilPartitionState(cluster, 1, 3);
   const values = (await readAll(cluster.portOf(1), 't', 0)).map(String);
   assert.deepEqual([...new Set(values)].slice(0, producer.acknowledged.length), producer.acknowledged);
 });

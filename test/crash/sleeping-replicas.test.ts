@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { isTopicMade, readAll } from '../support/clients/calls.ts';
+import { readAll, tryCreateTopic } from '../support/clients/calls.ts';
 import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
-import { ClusterNode, freePlaces, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, startAll } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
 import { eventually, until } from '../support/nodes/until.ts';
@@ -30,7 +30,7 @@ async function untilGaugesAreFresh(port: number): Promise<void> {
 }
 
 test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake on the next record', async (t) => {
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const ports = await freePorts(3);
   const nodes = places.map((place, at) => {
     const properties = {
@@ -44,7 +44,7 @@ test('partitions sleep on all replicas, keep their records when a leader is kill
   await startAll(t, nodes);
   const replicas = Array.from({ length: partitions }, () => [1, 2, 3]);
   const options = { replicas, configs: { 'min.insync.replicas': '2' } };
-  await eventually(() => isTopicMade(places[0]!.port, topic, partitions, options), 'the topic is made');
+  await eventually(() => tryCreateTopic(places[0]!.port, topic, partitions, options), 'the topic is made');
   const producers = [0, 1].map((partition) => new PersistentProducer(nodes, topic, partition));
   const produce = async (): Promise<void> => {
     for (const producer of producers) {

@@ -9,7 +9,7 @@ import { describeConfigs, resourceType } from '../../client/describe-configs.ts'
 import { readTierStatus } from '../../client/tier-status.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { segmentState } from '../../engine/remote/segment-metadata.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
@@ -57,7 +57,7 @@ function limitCopies(node: number, bytesPerSecond: string | null): Promise<void>
 test('an unavailable store delays only uploads, and status, metrics and the log report the cause', async () => {
   const topic = await create('gone', 1);
   await topic.write(100);
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   renameSync(store, `${store}-away`);
   writeFileSync(store, '');
   await topic.write(100);
@@ -74,7 +74,7 @@ test('an unavailable store delays only uploads, and status, metrics and the log 
   assert.ok(cluster.node(1).running.lines.some((line) => line.includes('segments cannot be uploaded')));
   rmSync(store);
   renameSync(`${store}-away`, store);
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   await topic.tidy();
   await topic.assertReadable();
   await until(async () => (await readTierStatus(client, 1))!.problems.length === 0);
@@ -91,7 +91,7 @@ test("the store's settings are neither described nor logged", async () => {
 test('a leader is killed during an upload, and a topic is deleted while it is down', async () => {
   const [kept, deleted] = [await create('kept', 2), await create('deleted', 2)];
   for (const topic of [kept, deleted]) await topic.write(100);
-  for (const topic of [kept, deleted]) await topic.leftDisk();
+  for (const topic of [kept, deleted]) await topic.untilOnlyRemote();
   await limitCopies(2, '1');
   // The remote thread sees the quota before it sees this topic.
   const interrupted = await create('cut', 2);
@@ -102,7 +102,7 @@ test('a leader is killed during an upload, and a topic is deleted while it is do
   await cluster.node(2).kill();
   for (const topic of [kept, interrupted]) {
     await topic.write(100);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
     await topic.tidy((segments) => segments.every(({ segmentId }) => segmentId !== hanging.segmentId));
     await topic.assertReadable();
   }
@@ -116,7 +116,7 @@ test('DeleteRecords and retention advance the log start offset within the tier, 
   const topic = await create('expiring', 1);
   for (let round = 0; round < 3; round++) {
     await topic.write(100);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
   }
   await client.admin.deleteRecords([{ topic: 'expiring', partition: 0, offset: 150 }]);
   await topic.tidy((segments) => segments[0].endOffset >= 150);
@@ -126,7 +126,7 @@ test('DeleteRecords and retention advance the log start offset within the tier, 
   assert.equal(await topic.offset('earliest'), 300);
   await topic.set({ 'retention.ms': '-1' });
   await topic.write(100);
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   await cluster.node(1).kill();
   await cluster.node(1).start();
   await topic.assertReadable(300);
@@ -135,7 +135,7 @@ test('DeleteRecords and retention advance the log start offset within the tier, 
 test('tiering can be disabled only if the remote segments are deleted too', async () => {
   const topic = await create('disabled', 1);
   await topic.write(100);
-  await topic.leftDisk();
+  await topic.untilOnlyRemote();
   await assert.rejects(new TieredTopic(client, '__remote_log_metadata', store).set(tieredAtOnce), /cannot be tiered/);
   await assert.rejects(topic.set({ 'remote.storage.enable': 'false' }), /without deleting remote data/);
   await topic.set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' });
@@ -154,7 +154,7 @@ test('a compacted topic in the tier has the last value of each key, and its tomb
     const pairs = round.map((text) => text.split('='));
     await Promise.all(pairs.map(([key, value = null]) => producer.send({ topic: 'compacted', key, value })));
     topic.writtenCount += round.length;
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
   }
   await using reader = client.reader({ topics: ['compacted'], from: 'earliest' });
   const read: string[] = [];
@@ -170,7 +170,7 @@ test('the list of segments is protected, and is rebuilt from the store when it h
   const topic = await create('unlisted', 1);
   for (const count of [100, 50]) {
     await topic.write(count);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
   }
   await topic.tidy();
   const before = await topic.segments();
@@ -181,7 +181,7 @@ test('the list of segments is protected, and is rebuilt from the store when it h
   // Brokers keep the list in memory.
   for (const node of cluster.nodes.toReversed()) await node.stop();
   await Promise.all(cluster.nodes.map((node) => node.start()));
-  const millrace = new MillraceHere(cluster.bootstrap(1));
+  const millrace = new InProcessCli(cluster.bootstrap(1));
   const says = async (pattern: RegExp) => pattern.test(await millrace.run('status'));
   await until(() => says(/lists no segment for offsets 0 to .*\nRun `millrace remote rebuild`/));
   assert.equal(await topic.offset('earliest'), 0);

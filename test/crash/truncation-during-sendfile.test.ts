@@ -4,10 +4,10 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { isTopicMade, metadata } from '../support/clients/calls.ts';
+import { metadata, tryCreateTopic } from '../support/clients/calls.ts';
 import {
   assertFirstSegments,
-  fillRiver,
+  fillLargeTopic,
   oneShard,
   readSlowly,
   river,
@@ -15,11 +15,11 @@ import {
   riverSegments,
 } from '../support/clients/slow-reader.ts';
 import { callOnce, wasClosed } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
 test('a consumer whose records are truncated in mid-response gets all of them or is disconnected', async (t) => {
-  const places = await freePlaces(2);
+  const places = await freeNodePorts(2);
   const voters = places.slice(0, 1);
   // Slow brokers never time out here.
   const properties = { ...oneShard, 'broker.session.timeout.ms': '600000' };
@@ -35,13 +35,13 @@ test('a consumer whose records are truncated in mid-response gets all of them or
     'leader.replication.throttled.replicas': '*',
   };
   const replicas = Array.from({ length: riverPartitions }, () => [1, 2]);
-  await eventually(() => isTopicMade(port, river, riverPartitions, { configs, replicas }), 'the topic is made');
+  await eventually(() => tryCreateTopic(port, river, riverPartitions, { configs, replicas }), 'the topic is made');
   const leaders = async (at: number) =>
     (await metadata(at, river)).topics[0]!.partitions.map(({ leaderId, isrNodes }) => `${leaderId} of ${isrNodes}`);
   const all = (what: string) => new Array(riverPartitions).fill(what).join();
 
   // The second broker is down while most records are produced, and replicates almost none after its restart.
-  await fillRiver(t, port, async () => {
+  await fillLargeTopic(t, port, async () => {
     await reached(first, second);
     await second.running.kill();
     await eventually(async () => ((await leaders(port)).join() === all('1 of 1') ? true : null), 'the first is alone');

@@ -11,10 +11,10 @@ import type {
 } from '#engine/protocol/generated/describe-topic-partitions-response.js';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { isTopicMade } from '../support/clients/calls.ts';
+import { tryCreateTopic } from '../support/clients/calls.ts';
 import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from '../support/clients/messages.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
-import { ClusterNode, freePlaces, reached, startAll } from '../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { readMetadataRecords } from '../support/nodes/metadata-records.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -68,16 +68,16 @@ async function valuesAt({ place }: ClusterNode): Promise<Set<string>> {
 }
 
 test('after kill -9 of every replica in turn, only the last leader is re-elected', async (t) => {
-  const controllers = await freePlaces(1);
+  const controllers = await freeNodePorts(1);
   // Slow brokers never time out here. Dead ones are detected by their closed connections.
   const properties = { 'broker.session.timeout.ms': '600000', 'replica.lag.time.max.ms': '600000' };
   const controller = new ClusterNode(controllers[0]!, controllers, { roles: 'controller', properties });
-  const brokers = (await freePlaces(3, 11)).map(
+  const brokers = (await freeNodePorts(3, 11)).map(
     (place) => new ClusterNode(place, controllers, { roles: 'broker', properties }),
   );
   await startAll(t, [controller, ...brokers]);
   const [first, second, last] = brokers as [ClusterNode, ClusterNode, ClusterNode];
-  await eventually(() => isTopicMade(first.place.port, topic, 1, { replicas: [[11, 12, 13]] }), 'the topic is made');
+  await eventually(() => tryCreateTopic(first.place.port, topic, 1, { replicas: [[11, 12, 13]] }), 'the topic is made');
 
   const acknowledged: string[] = [];
   for (const [at, broker] of brokers.entries()) {

@@ -23,7 +23,7 @@ function batchStarts(bytes: Uint8Array): number[] {
 }
 
 /** Changes a few bytes in a few batches, except for their sizes, and recomputes the checksums. */
-function spoil(bytes: Uint8Array, random: SeededRandom): void {
+function corrupt(bytes: Uint8Array, random: SeededRandom): void {
   const starts = batchStarts(bytes);
   for (let batches = 1 + random.below(3); batches > 0; batches--) {
     const at = starts[random.below(starts.length)]!;
@@ -57,7 +57,7 @@ test('compaction terminates and reports a status for any batch contents', async 
   for (let run = 0; run < runs; run++) {
     const random = new SeededRandom(run);
     const files = Object.fromEntries(Object.entries(filled).map(([name, bytes]) => [name, Uint8Array.from(bytes)]));
-    spoil(files[names[random.below(names.length - 1)]!]!, random);
+    corrupt(files[names[random.below(names.length - 1)]!]!, random);
     const disk = new SimulatedDisk({ files });
     const fixture = logFixture(compression);
     const log = await openTestLog(disk, fixture, { config, recoveryPoint: 1 << 20, highWatermark: 1 << 20 });

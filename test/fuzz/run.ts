@@ -11,7 +11,7 @@ import { describeMachine } from '../../cli/millrace/bench/cluster/process-stats.
 import { describeCommit } from '../support/nodes/commit.ts';
 import { Coverage } from './support/coverage.ts';
 import { collectGarbage, heldBytes } from './support/memory.ts';
-import { runRound, runTarget, shareOut, type TargetReport } from './support/runner.ts';
+import { distributeCases, runRound, runTarget, type TargetReport } from './support/runner.ts';
 
 const maxGrowthMb = 64;
 const minDecoded = 0.5;
@@ -48,21 +48,21 @@ const uncaught: string[] = [];
 process.on('uncaughtException', (error) => uncaught.push(String(error.stack)));
 process.on('unhandledRejection', (error) => uncaught.push(String((error as Error)?.stack ?? error)));
 
-function say(text: string): void {
+function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
 async function replay(): Promise<number> {
   const outcome = await runRound(targets[0]!, seed, Number(values.round), cases);
-  say(outcome.failure ?? `${outcome.cases} cases, ${outcome.decoded} decoded, no failure`);
+  printLine(outcome.failure ?? `${outcome.cases} cases, ${outcome.decoded} decoded, no failure`);
   return outcome.failure === undefined && uncaught.length === 0 ? 0 : 1;
 }
 
 /** Prints the line coverage of each target's first cases. */
 async function showCoverage(of: Coverage): Promise<number> {
-  for (const [target, wanted] of shareOut(targets, cases))
+  for (const [target, wanted] of distributeCases(targets, cases))
     await runTarget(target, { seed, cases: wanted, maxFailures: 5 });
-  say(JSON.stringify(await of.ofFolders(coveredFolders)));
+  printLine(JSON.stringify(await of.ofFolders(coveredFolders)));
   return 0;
 }
 
@@ -91,14 +91,14 @@ async function runAll(): Promise<number> {
   const before = await heldBytes();
   const startedMs = performance.now();
   const reports: Record<string, TargetReport & { heldMb: number }> = {};
-  for (const [target, wanted] of shareOut(targets, cases)) {
+  for (const [target, wanted] of distributeCases(targets, cases)) {
     const report = await runTarget(target, { seed, cases: wanted, maxFailures: 5, progress: collectGarbage });
     const heldMb = inMb((await heldBytes()) - before);
     reports[target.name] = { ...report, heldMb };
-    say(
+    printLine(
       `${target.name}: ${report.cases} cases, ${report.decoded} decoded, ${report.failures.length} failures, ${report.seconds.toFixed(1)} s, ${heldMb} MB more held`,
     );
-    for (const failure of report.failures) say(failure);
+    for (const failure of report.failures) printLine(failure);
   }
   const growthMb = inMb((await heldBytes()) - before);
   const all = Object.values(reports);
@@ -125,8 +125,8 @@ async function runAll(): Promise<number> {
   };
   mkdirSync(join(values.results, '..'), { recursive: true });
   if (cases >= 1000 && values.target === undefined) appendFileSync(values.results, `${JSON.stringify(line)}\n`);
-  say(JSON.stringify(line));
-  for (const error of uncaught) say(`uncaught: ${error}`);
+  printLine(JSON.stringify(line));
+  for (const error of uncaught) printLine(`uncaught: ${error}`);
   const isGood = failures === 0 && growthMb <= maxGrowthMb && line.decoded >= line.cases * minDecoded;
   return isGood ? 0 : 1;
 }

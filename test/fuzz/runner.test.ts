@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pickWeighted } from '../support/samples/seeded-random.ts';
-import { runRound, runTarget, shareOut } from './support/runner.ts';
+import { distributeCases, runRound, runTarget } from './support/runner.ts';
 import type { FuzzTarget } from './support/target.ts';
 
 /** A target that fails for about one number in 500, and records the numbers that it draws. */
@@ -40,7 +40,7 @@ test('an injected bug is found, and the printed command reproduces the same case
 
 test('cases are distributed among targets and kinds by weight', () => {
   const targets = [{ ...planted([]), weight: 3 }, planted([])];
-  assert.deepEqual([...shareOut(targets, 1000).values()], [750, 250]);
+  assert.deepEqual([...distributeCases(targets, 1000).values()], [750, 250]);
   const random = { below: (bound: number) => bound - 1 };
   assert.equal(pickWeighted(random as never, { first: 3, last: 1 }), 'last');
 });

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { runTarget, shareOut } from './support/runner.ts';
+import { distributeCases, runTarget } from './support/runner.ts';
 import { fuzzTargets } from './targets/all.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 7);
 const cases = Number(process.env.MILLRACE_FUZZ_CASES ?? byLength(6000, 100_000));
 
-for (const [target, wanted] of shareOut(fuzzTargets, cases)) {
+for (const [target, wanted] of distributeCases(fuzzTargets, cases)) {
   test(`fuzzed ${target.name} produce responses or typed errors, and leak nothing`, async () => {
     const { failures, decoded } = await runTarget(target, { seed, cases: wanted, maxFailures: 1 });
     assert.deepEqual(failures, []);

@@ -13,7 +13,8 @@ type Golden = Record<string, { customMetadata: string | null; objects: Record<st
 const golden: Golden = JSON.parse(readFileSync(join(import.meta.dirname, 'aiven/objects.json'), 'utf8'));
 
 /** Removes the fields that are random or depend on the zstd version. */
-const steady = (manifest: Buffer) => String(manifest).replace(/("(?:dataKey|aad|transformedChunks)":)"[^"]+"/g, '$1');
+const withoutVolatileFields = (manifest: Buffer) =>
+  String(manifest).replace(/("(?:dataKey|aad|transformedChunks)":)"[^"]+"/g, '$1');
 
 for (const [name, keys] of Object.entries(aivenVariants)) {
   test(`${name}: the plugin's objects are read, and ours have the same names and manifest`, async (t) => {
@@ -31,7 +32,7 @@ for (const [name, keys] of Object.entries(aivenVariants)) {
     if (name !== 'both') assert.deepEqual(ourCustom && Buffer.from(ourCustom), custom);
     for (const [key, base64] of Object.entries(objects)) {
       const [bytes, expected] = [await bytesOf(ours.objects.get(key, null)), Buffer.from(base64, 'base64')];
-      if (key.endsWith('manifest')) assert.equal(steady(bytes), steady(expected));
+      if (key.endsWith('manifest')) assert.equal(withoutVolatileFields(bytes), withoutVolatileFields(expected));
       else if (name === 'plain') assert.deepEqual(bytes, expected);
     }
   });

@@ -13,7 +13,7 @@ import { readKeyStore, readTrustStore } from '../../engine/io/tls/stores.ts';
 import { ConfigError } from '../../engine/metadata/config/types.ts';
 import { principalRules } from '../../engine/security/principal-mapping.ts';
 import { apacheKafkaClasspath, requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
-import { TrialCertificates } from '../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { pick, SeededRandom } from '../support/samples/seeded-random.ts';
 
 const names = [
@@ -100,7 +100,7 @@ function randomSubjects(count: number): Buffer[] {
 }
 
 /** Generates mapping rules with random patterns, each with a name to apply them to. */
-function randomAcls(count: number): (readonly [rules: string, name: string])[] {
+function randomMappingRules(count: number): (readonly [rules: string, name: string])[] {
   const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
   const part = (depth: number): string => {
     const opening = depth > 0 && random.below(3) === 0 ? pick(random, openings) : null;
@@ -119,11 +119,11 @@ const encoded = (text: string): string => Buffer.from(text).toString('base64');
 const decoded = (word: string): string => Buffer.from(word, 'base64').toString();
 
 describe('certificates are treated as in Java', () => {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const { directory, authority } = certificates;
   const { key, certificate } = makeCertificate(authority, 'node', ['localhost']);
   const subjects = randomSubjects(3000);
-  const allRules = [...rules, ...randomAcls(10_000)];
+  const allRules = [...rules, ...randomMappingRules(10_000)];
   let responses: string[] = [];
 
   before(async () => {

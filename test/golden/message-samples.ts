@@ -19,10 +19,10 @@ export interface Sample {
 /** Builds a deterministic sample of `message`, with only the fields of `version`. */
 export function makeSample(message: Message, version: number, style: SampleStyle): Sample {
   const seed = [...`${message.name} ${version} ${style}`].reduce((sum, c) => Math.imul(sum, 31) + c.charCodeAt(0), 7);
-  return new SampleMaker(message, version, style, new SeededRandom(seed)).struct(message.fields, 0);
+  return new SampleGenerator(message, version, style, new SeededRandom(seed)).struct(message.fields, 0);
 }
 
-class SampleMaker {
+class SampleGenerator {
   readonly #message: Message;
   readonly #version: number;
   readonly #style: SampleStyle;

@@ -5,13 +5,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/client.ts';
-import { MillraceHere } from '../support/clients/millrace-here.ts';
+import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { storedKey, storedTierFolder, storedTierProperties, storedValues, tieredCount } from './stored-tier.ts';
 
-async function assertWhole(bootstrap: string, localStartOffset: number): Promise<void> {
+async function assertComplete(bootstrap: string, localStartOffset: number): Promise<void> {
   await using client = await connect({ bootstrap });
   await using reader = client.reader({ partitions: [{ topic: 'orders', partition: 0, from: 0 }], outOfRange: null });
   const values: string[] = [];
@@ -22,7 +22,7 @@ async function assertWhole(bootstrap: string, localStartOffset: number): Promise
   assert.deepEqual(values, storedValues);
   const [{ offset }] = await client.admin.offsets([{ topic: 'orders', partition: 0, at: 'earliest-local' }]);
   assert.equal(offset, localStartOffset);
-  assert.match(await new MillraceHere(bootstrap).run('group describe billing'), /orders +0 +59 /);
+  assert.match(await new InProcessCli(bootstrap).run('group describe billing'), /orders +0 +59 /);
 }
 
 for (const release of ['f2bcebd7', '05d2930f']) {
@@ -36,9 +36,9 @@ for (const release of ['f2bcebd7', '05d2930f']) {
         t,
       ),
     ]);
-    await assertWhole(old.bootstrap, tieredCount);
-    await new MillraceHere(fresh.bootstrap).run(`backup restore --from ${join(home, 'backup')}`);
-    await assertWhole(fresh.bootstrap, 0);
+    await assertComplete(old.bootstrap, tieredCount);
+    await new InProcessCli(fresh.bootstrap).run(`backup restore --from ${join(home, 'backup')}`);
+    await assertComplete(fresh.bootstrap, 0);
   });
 }
 
@@ -48,6 +48,6 @@ test('a backup in version 1 of the encryption format has every record and offset
   writeFileSync(join(home, 'key'), storedKey);
   const properties = { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' };
   const { bootstrap } = await startMillrace({ properties }, t);
-  await new MillraceHere(bootstrap).run(`backup restore --from ${home}/backup --key-file ${home}/key`);
-  await assertWhole(bootstrap, 0);
+  await new InProcessCli(bootstrap).run(`backup restore --from ${home}/backup --key-file ${home}/key`);
+  await assertComplete(bootstrap, 0);
 });

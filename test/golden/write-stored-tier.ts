@@ -36,7 +36,7 @@ const node = await startMillrace({ program, directory: join(home, 'data'), prope
       storedValues.slice(topic.writtenCount, end).map((value) => producer.send({ topic: 'orders', value })),
     );
     topic.writtenCount = end;
-    if (end <= tieredCount) await topic.leftDisk();
+    if (end <= tieredCount) await topic.untilOnlyRemote();
     await setGroupOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: end - 1, metadata: '' }]);
     execFileSync(process.execPath, [program, 'backup', 'create', '--to', join(home, 'backup'), '-s', node.bootstrap]);
   }

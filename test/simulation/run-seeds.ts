@@ -1,8 +1,8 @@
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { flipPaths } from './faults/bit-flips.ts';
 import { damagePaths } from './faults/damage.ts';
+import { sickDiskPaths } from './faults/degraded-disks.ts';
 import { faultKinds } from './faults/kinds.ts';
-import { sickDiskPaths } from './faults/sick-disks.ts';
 import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';

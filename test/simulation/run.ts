@@ -55,11 +55,11 @@ const { values } = parseArgs({
 });
 
 if (values.help) {
-  say(usage);
+  printLine(usage);
   process.exit(0);
 }
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -78,8 +78,10 @@ function seeds(): Iterable<number> {
 async function shrunk(result: SimulationResult): Promise<void> {
   const without = await shrink(result);
   const needed = result.plan.filter(({ number }) => !without.has(number));
-  say(`it needs: ${needed.map(({ number, kind }) => `${number} (${kind})`).join(', ')}`);
-  say(`node test/simulation/run.ts --seed ${result.seed} --without ${[...without].sort((a, b) => a - b).join(',')}`);
+  printLine(`it needs: ${needed.map(({ number, kind }) => `${number} (${kind})`).join(', ')}`);
+  printLine(
+    `node test/simulation/run.ts --seed ${result.seed} --without ${[...without].sort((a, b) => a - b).join(',')}`,
+  );
 }
 
 const started = performance.now();
@@ -96,7 +98,7 @@ const withData =
   values.mirror;
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
-const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), {
+const result = await runSeeds(chosen, (failed) => printLine(describeFailure(failed)), {
   without,
   onlyFirst: values.first,
   withData,
@@ -110,12 +112,12 @@ const result = await runSeeds(chosen, (failed) => say(describeFailure(failed)), 
   withMirror: values.mirror,
   withFlips: values.flips,
   withDisks: values.disks,
-  ...(values.verbose ? { echo: say } : {}),
+  ...(values.verbose ? { echo: printLine } : {}),
 });
 const first = result.failures[0];
 if (values.shrink && first !== undefined) await shrunk(first);
-if (values.seed === undefined) say(result.coverage.table());
-for (const name of result.missing) say(`never seen: ${name}`);
+if (values.seed === undefined) printLine(result.coverage.table());
+for (const name of result.missing) printLine(`never seen: ${name}`);
 const seconds = ((performance.now() - started) / 1000).toFixed(1);
-say(`${result.runs} seeds, ${result.failures.length} failed, ${result.events} events, ${seconds} s`);
+printLine(`${result.runs} seeds, ${result.failures.length} failed, ${result.events} events, ${seconds} s`);
 process.exitCode = result.failures.length === 0 && result.missing.length === 0 ? 0 : 1;

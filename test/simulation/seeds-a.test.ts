@@ -1,6 +1,6 @@
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { range } from './run-seeds.ts';
 
 /**
@@ -10,4 +10,4 @@ import { range } from './run-seeds.ts';
 const [first, last] = byLength([101, 300], [1, 1000]);
 
 test(`every invariant holds under faults, and the cluster heals: seeds ${first} to ${last}`, (t) =>
-  assertSeedsHold(t, range(first!, last!)));
+  assertSeedsPass(t, range(first!, last!)));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { damageMutations } from './faults/damage-mutations.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { range } from './run-seeds.ts';
@@ -11,10 +11,10 @@ const kind = { withData: true, withDamage: true };
 const seeds = byLength([1, 2, 3, 111], [...range(1, 150)]);
 
 test(`nothing acknowledged is lost when the files of one replica are damaged: ${seeds.length} seeds`, (t) =>
-  assertSeedsHold(t, seeds, kind));
+  assertSeedsPass(t, seeds, kind));
 
 test('transactions survive damage to one replica of any topic', (t) =>
-  assertSeedsHold(t, range(1, byLength(2, 60)), { ...kind, withTransactions: true }));
+  assertSeedsPass(t, range(1, byLength(2, 60)), { ...kind, withTransactions: true }));
 
 for (const mutation of byLength([], damageMutations)) {
   test(`the checkers detect the mutation: ${mutation.name}`, async () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
 /** These reach rare paths that the first hundred seeds miss. */
 const rareSeeds = [127];
 
 test('acknowledged records always stay readable: seeds 1 to 100', (t) =>
-  assertSeedsHold(t, [...range(1, 100), ...rareSeeds], { withData: true }));
+  assertSeedsPass(t, [...range(1, 100), ...rareSeeds], { withData: true }));
 
 const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],

@@ -1,9 +1,9 @@
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { range } from './run-seeds.ts';
 
 const last = byLength(104, 200);
 
 test(`acknowledged records always stay readable: seeds 101 to ${last}`, (t) =>
-  assertSeedsHold(t, range(101, last), { withData: true }));
+  assertSeedsPass(t, range(101, last), { withData: true }));

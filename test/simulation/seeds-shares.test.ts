@@ -1,11 +1,11 @@
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { firstStreamsSeed } from './cluster/setup.ts';
 import { range } from './run-seeds.ts';
 
 test('under faults, no share group record is locked twice, lost or delivered beyond its limit', (t) =>
-  assertSeedsHold(t, range(1, byLength(2, 300)), { withData: true, withShares: true }));
+  assertSeedsPass(t, range(1, byLength(2, 300)), { withData: true, withShares: true }));
 
 test('a seed in the streams group range also works for share groups', (t) =>
-  assertSeedsHold(t, [firstStreamsSeed], { withData: true, withShares: true }));
+  assertSeedsPass(t, [firstStreamsSeed], { withData: true, withShares: true }));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byLength } from '../support/nodes/run-length.ts';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { mutations } from './mutations/list.ts';
 import { range } from './run-seeds.ts';
@@ -15,11 +15,11 @@ const kinds = [
 
 for (const { name, seeds, kind } of kinds.filter(({ seeds }) => seeds > 0)) {
   test(`the tier loses nothing, changes nothing and keeps no orphans, with ${name}: seeds 1 to ${seeds}`, (t) =>
-    assertSeedsHold(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
+    assertSeedsPass(t, range(1, seeds), { withData: true, withTier: true, ...kind }));
 }
 
 test('an object uploaded after a newer leader deleted its segment is not orphaned: seed 85', (t) =>
-  assertSeedsHold(t, [85], { withData: true, withTier: true }));
+  assertSeedsPass(t, [85], { withData: true, withTier: true }));
 
 const ofTier = mutations.filter(({ withTier }) => withTier === true);
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertSeedsHold } from './assert-seeds-hold.ts';
+import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
 test('transactions are atomic, read exactly once and always complete under faults: seeds 301 to 2000', (t) =>
-  assertSeedsHold(t, range(301, 2_000), { withTransactions: true }));
+  assertSeedsPass(t, range(301, 2_000), { withTransactions: true }));
 
 test('transaction invariants hold on complete brokers: seeds 11 to 40', (t) =>
-  assertSeedsHold(t, range(11, 40), { withData: true, withTransactions: true }));
+  assertSeedsPass(t, range(11, 40), { withData: true, withTransactions: true }));
 
 test('a transaction completes in all its partitions even if the next coordinator lacks a record', async () => {
   const { failures } = await runSeeds([5_887], () => {}, { withTransactions: true });

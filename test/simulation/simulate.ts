@@ -3,14 +3,14 @@ import { transactionTopic } from '../../engine/broker/transaction-requests.ts';
 import { apiKey } from '../../engine/protocol/api-table.ts';
 import { remoteMetadataTopic } from '../../engine/remote/metadata-records.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
-import { areReplicasEven, checkReplicas } from './checkers/replicas-agree.ts';
+import { checkReplicas, haveSameEndOffsets } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';
 import {
   drawSetup,
   drawStreamsSetup,
   drawTransactionSetup,
   firstStreamsSeed,
-  isSleepy,
+  hasIdleTimeout,
   type Setup,
   withDamage,
   withTiering,
@@ -18,8 +18,8 @@ import {
 import type { Coverage } from './coverage.ts';
 import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
+import { DegradedDisks, withDegradedDisks } from './faults/degraded-disks.ts';
 import { drawPlan, type Fault, schedulePlan } from './faults/plan.ts';
-import { SickDisks, withSickDisks } from './faults/sick-disks.ts';
 import { keepRecreating } from './handoffs/recreated-topic.ts';
 import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
@@ -193,7 +193,7 @@ class Simulation {
   readonly #transactions: Transactions;
   readonly #voterChanges: VoterChanges;
   readonly #tiering: Tiering | undefined;
-  #naps: IdlePeriods | undefined;
+  #idlePeriods: IdlePeriods | undefined;
   /** Once set, consumers stop as well. */
   #isSilent = false;
 
@@ -204,7 +204,7 @@ class Simulation {
     const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
-    const sick = options.withDisks === true ? withSickDisks(sharded, world.chance()) : sharded;
+    const sick = options.withDisks === true ? withDegradedDisks(sharded, world.chance()) : sharded;
     const setup = options.withFlips === true ? { ...sick, hasFlips: true, faultsMs: 2 * sick.faultsMs } : sick;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     // Records survive a power failure only if no other replica is down.
@@ -250,7 +250,7 @@ class Simulation {
     this.#world.flips?.start();
     this.#world.handoffs?.start();
     if (cluster.setup.handoffs !== undefined) keepRecreating(cluster, this.#client, this.#world.chance());
-    if (cluster.setup.disks !== undefined) new SickDisks(cluster, this.#world.chance()).start();
+    if (cluster.setup.disks !== undefined) new DegradedDisks(cluster, this.#world.chance()).start();
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();
@@ -258,7 +258,7 @@ class Simulation {
     this.#transactions.start();
     const isPlain = this.#options.withShares !== true && this.#records instanceof Records;
     this.#tiering?.start(isPlain ? (this.#records as Records) : null, this.#options.withDelays !== true);
-    if (isSleepy(cluster.setup)) this.#beginNaps();
+    if (hasIdleTimeout(cluster.setup)) this.#beginIdlePeriods();
     const look = (): void => cluster.look();
     await scheduler.run(cluster.setup.faultsMs, look);
     trace.note('calm from here on');
@@ -280,7 +280,8 @@ class Simulation {
     const isStable = (): boolean => groups.isStable && transactions.isStable;
     await scheduler.run(endMs, look, () => isStable() && isUsable() && cluster.isWhole);
     if (!groups.isStable) throw new Error(`no stable groups within ${healingMs} ms of calm: ${groups.whatIsAmiss()}`);
-    if (!transactions.isStable) throw new Error(`no commits within ${healingMs} ms of calm: ${this.#whatIsAmiss()}`);
+    if (!transactions.isStable)
+      throw new Error(`no commits within ${healingMs} ms of calm: ${this.#describeProblems()}`);
     if (isUsable() && records !== null) await this.#readAgain(records, look);
     if (isUsable() && cluster.setup.transactions > 0) await this.#readTransactions(look);
     this.#finish(isUsable());
@@ -288,13 +289,13 @@ class Simulation {
     this.#isSilent = true;
     if (this.#world.handoffs !== undefined) this.#world.handoffs.movesOnlySleeping = true;
     // The tier keeps its partitions open.
-    if (isPlain && this.#tiering === undefined) await this.#naps?.check(records as Records, look);
+    if (isPlain && this.#tiering === undefined) await this.#idlePeriods?.check(records as Records, look);
   }
 
-  #beginNaps(): void {
+  #beginIdlePeriods(): void {
     const naps = new IdlePeriods(this.cluster, this.#world.chance());
-    this.#naps = naps;
-    if (this.#records instanceof Records) this.#records.isLeftAlone = (index) => naps.isNapping(index);
+    this.#idlePeriods = naps;
+    if (this.#records instanceof Records) this.#records.isLeftAlone = (index) => naps.isIdle(index);
     naps.watch();
   }
 
@@ -311,7 +312,7 @@ class Simulation {
     await scheduler.run(scheduler.nowMs + healingMs, look, () => records.isRead && groups.isRead);
     if (!groups.isRead) throw new Error(`committed offsets are not read within ${healingMs} ms of calm`);
     if (!records.isRead) throw new Error(`not all is read within ${healingMs} ms of calm: ${records.whatIsMissing()}`);
-    await scheduler.run(scheduler.nowMs + healingMs, look, () => cluster.isWhole && areReplicasEven(cluster));
+    await scheduler.run(scheduler.nowMs + healingMs, look, () => cluster.isWhole && haveSameEndOffsets(cluster));
     records.check();
     checkReplicas(cluster, records.ends);
   }
@@ -324,7 +325,7 @@ class Simulation {
     transactions.stop();
     await scheduler.run(scheduler.nowMs + settlingMs * cluster.setup.timeScale, look);
     transactions.readAll();
-    const isOver = () => transactions.isRead && cluster.isWhole && areReplicasEven(cluster);
+    const isOver = () => transactions.isRead && cluster.isWhole && haveSameEndOffsets(cluster);
     await scheduler.run(scheduler.nowMs + healingMs, look, isOver);
     transactions.check();
     checkReplicas(cluster, transactions.ends);
@@ -332,19 +333,20 @@ class Simulation {
 
   #finish(isUsable: boolean): void {
     const { cluster } = this;
-    if (!isUsable) throw new Error(`no change is acknowledged within ${healingMs} ms of calm: ${this.#whatIsAmiss()}`);
-    if (!cluster.isWhole) throw new Error(`not whole within ${healingMs} ms of calm: ${this.#whatIsAmiss()}`);
+    if (!isUsable)
+      throw new Error(`no change is acknowledged within ${healingMs} ms of calm: ${this.#describeProblems()}`);
+    if (!cluster.isWhole) throw new Error(`not whole within ${healingMs} ms of calm: ${this.#describeProblems()}`);
     const images = cluster.nodes.map(({ quorum }) => quorum!.image);
     for (const image of images) this.#changes.check(image);
     this.#voterChanges.check();
     this.#world.checkers.tell((checker) => checker.finished?.(images));
   }
 
-  #whatIsAmiss(): string {
-    const nodes = this.cluster.nodes.map(({ id, quorum, isTakingPart }) =>
+  #describeProblems(): string {
+    const nodes = this.cluster.nodes.map(({ id, quorum, hasJoined }) =>
       quorum === null
         ? `${id}: down`
-        : `${id}: ${quorum.driver.role} in ${quorum.driver.epoch()} at ${quorum.driver.highWatermark()} of ${quorum.driver.endOffset()}${isTakingPart ? '' : ', takes no part'}`,
+        : `${id}: ${quorum.driver.role} in ${quorum.driver.epoch()} at ${quorum.driver.highWatermark()} of ${quorum.driver.endOffset()}${hasJoined ? '' : ', takes no part'}`,
     );
     return [...nodes, ...this.#partitionsNow()].join('; ');
   }
@@ -360,7 +362,7 @@ class Simulation {
   }
 
   /** Requests the data topic until it exists. */
-  #makeDataTopic(): void {
+  #createDataTopic(): void {
     const { nodes, brokers, setup, hasTopic } = this.cluster;
     if (hasTopic) return;
     const replicationFactor = Math.min(3, brokers.length);
@@ -396,7 +398,7 @@ class Simulation {
       const request = { topics, timeoutMs: 2_000, validateOnly: false };
       this.#client.ask(id, apiKey.CreateTopics, 7, request, () => {});
     }
-    this.#world.scheduler.after(300, () => this.#makeDataTopic());
+    this.#world.scheduler.after(300, () => this.#createDataTopic());
   }
 
   #scheduleVoterChanges(): void {
@@ -436,6 +438,6 @@ class Simulation {
       scheduler.after(gapMs, next);
     };
     scheduler.after(500, next);
-    if (this.cluster.hasData) this.#makeDataTopic();
+    if (this.cluster.hasData) this.#createDataTopic();
   }
 }

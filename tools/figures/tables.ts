@@ -1,7 +1,7 @@
 /** The published tables. The README has some of the results page's rows, with the verdicts of `millrace bench`. */
 
 import { originOf, publishedRuns } from '../../bench/published/runs.ts';
-import { lowerIsBetter, show, unitOf } from '../../cli/millrace/bench/results/figures.ts';
+import { formatNumber, lowerIsBetter, unitOf } from '../../cli/millrace/bench/results/figures.ts';
 import type { BenchReport } from '../../cli/millrace/bench/results/report.ts';
 import { summaryOf } from '../../cli/millrace/bench/results/summary.ts';
 import { type FigureVerdict, judgeFigure, verdictText } from '../../cli/millrace/bench/results/verdict.ts';
@@ -73,7 +73,7 @@ function tableOf(results: readonly Result[], reports: Reports, peer: string, lan
     const cells = values.every((value) => value === undefined)
       ? ['', '', missing]
       : [
-          ...values.map((value) => (value === undefined ? missing : show(value))),
+          ...values.map((value) => (value === undefined ? missing : formatNumber(value))),
           `${text}${warnings.length > 0 ? ' †' : ''}`,
         ];
     return `| ${[`${row[language]} (${unitOf(row.figure)})`, ...cells].join(' | ')} |`;

@@ -32,7 +32,7 @@ export function renderConfiguration(): string {
     '',
     ...broker,
     ...authorizer(),
-    ...own(),
+    ...millraceSection(),
     ...dynamicOnly(),
     ...topics(),
     ...groups(),
@@ -74,7 +74,7 @@ function authorizer(): string[] {
   return ['### Authorizer', '', 'These apply only if `authorizer.class.name` is set.', '', ...keys];
 }
 
-function own(): string[] {
+function millraceSection(): string[] {
   const keys = brokerSection([...millraceKeys.values()]);
   return ['### Millrace extensions', '', 'Apache Kafka does not have these properties.', '', ...keys];
 }
@@ -106,19 +106,20 @@ function metrics(): string[] {
 function common(key: ConfigKey): string[] {
   const facts = [key.type.toLowerCase()];
   if (key.defaultValue === undefined) facts.push('required');
-  else if (key.defaultValue !== null) facts.push(`default: ${shown(valueToString(key.defaultValue, key.type) ?? '')}`);
+  else if (key.defaultValue !== null)
+    facts.push(`default: ${formatValue(valueToString(key.defaultValue, key.type) ?? '')}`);
   if (key.valid !== '' && key.valid !== 'list') facts.push(key.valid);
   return facts;
 }
 
-function shown(value: string): string {
+function formatValue(value: string): string {
   return value === '' ? 'empty' : `\`${value}\``;
 }
 
 function entry(key: ConfigKey, facts: readonly string[]): string[] {
   const classes = builtInClasses(key.name);
   const marks = classes !== undefined ? ['*custom class prevents startup*'] : key.hasEffect ? [] : ['*no effect*'];
-  const builtIn = classes?.length ? ` Built in: ${classes.map(shown).join(', ')}.` : '';
+  const builtIn = classes?.length ? ` Built in: ${classes.map(formatValue).join(', ')}.` : '';
   return [`**\`${key.name}\`** (${[...facts, ...marks].join('; ')})  `, `${key.documentation}${builtIn}`, ''];
 }
 

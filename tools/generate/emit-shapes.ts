@@ -5,14 +5,14 @@ import type { Field, Message, Schema } from './schema.ts';
 import { intersect } from './version-range.ts';
 
 /** Returns the messages that can appear in log files: all except requests, responses and headers. */
-function shaped(schema: Schema): Message[] {
+function messagesWithShapes(schema: Schema): Message[] {
   const kinds = new Set(['request', 'response', 'header']);
   return schema.messages.filter(({ kind }) => !kinds.has(kind)).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** Tables that map record types to shapes, named like the loader tables. */
 function shapeTables(schema: Schema): [string, Message[]][] {
-  const known = new Set(shaped(schema));
+  const known = new Set(messagesWithShapes(schema));
   return [...loaderTables(schema)].flatMap(([table, messages]) =>
     messages.every((message) => known.has(message)) ? [[table.replace('Loaders', 'Names'), messages]] : [],
   );
@@ -20,7 +20,7 @@ function shapeTables(schema: Schema): [string, Message[]][] {
 
 /** Names, types and versions of the fields of records, from which `cli/kit/message-json.ts` writes JSON. */
 export function emitShapes(schema: Schema): string {
-  const rows = shaped(schema).map((message) => {
+  const rows = messagesWithShapes(schema).map((message) => {
     const structs = [...message.structs.values()].map(({ name, fields }) => `${name}: [${fieldRows(message, fields)}]`);
     const inner = structs.length === 0 ? '' : `, structs: { ${structs.join(', ')} }`;
     return `  ${message.name}: { fields: [${fieldRows(message, message.fields)}]${inner} },\n`;
@@ -33,7 +33,7 @@ export function emitShapes(schema: Schema): string {
 }
 
 export function emitShapesDeclarations(schema: Schema): string {
-  const names = shaped(schema).map(({ name }) => `  readonly ${name}: MessageShape;\n`);
+  const names = messagesWithShapes(schema).map(({ name }) => `  readonly ${name}: MessageShape;\n`);
   const tables = shapeTables(schema).map(
     ([table]) => `export declare const ${table}: Readonly<Record<number, keyof typeof recordShapes | undefined>>;\n`,
   );

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { filesIn, nodeInInstallation, openFolders, writeFileIn } from './installation.ts';
+import { filesIn, makeFoldersReadable, nodeInInstallation, writeFileIn } from './installation.ts';
 import { runProgram } from './run-program.ts';
-import { manifest, type Processor, processors } from './target-packages.ts';
+import { type Architecture, manifest, processors } from './target-packages.ts';
 
 export interface DebianOptions {
-  readonly processor: Processor;
+  readonly processor: Architecture;
   /** `Name <address>` */
   readonly maintainer: string;
   readonly version?: string;
@@ -40,7 +40,7 @@ export function makeDebianPackage(installation: string, output: string, options:
     writeFileIn(root, 'DEBIAN/conffiles', `/${configuration}\n`);
     writeFileIn(root, 'DEBIAN/md5sums', files.map((path) => `${sumOf(path)}  ${path}\n`).join(''));
     for (const name of ['postinst', 'prerm', 'postrm']) writeFileIn(root, `DEBIAN/${name}`, own(name), 0o755);
-    openFolders(root);
+    makeFoldersReadable(root);
     runProgram('dpkg-deb', ['--root-owner-group', `-Z${options.compression ?? 'xz'}`, '--build', root, output]);
   } finally {
     rmSync(root, { recursive: true });

@@ -20,28 +20,28 @@ import { packagesBesideBundle, packedManifest } from '../packed-manifest.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { lockedPackages, sbomOf } from './sbom.ts';
 import { stripProgram } from './strip-program.ts';
-import { ownCpu, type Processor, type TargetPackages, targetPackages } from './target-packages.ts';
+import { type Architecture, hostArchitecture, type TargetPackages, targetPackages } from './target-packages.ts';
 
 /** Where bin/run-node.sh looks for Node first. */
 export const nodeInInstallation = 'node_modules/.bin/node';
 
 /** @param dist the output of tools/bundle.ts for the current sources. */
-export function makeInstallation(folder: string, processor: Processor, dist = join(repositoryRoot, 'dist')): void {
+export function makeInstallation(folder: string, processor: Architecture, dist = join(repositoryRoot, 'dist')): void {
   if (!existsSync(dist)) throw new Error('there is no installation without dist/: type `npm ci` first');
   const scratch = mkdtempSync(join(tmpdir(), 'millrace-packages-'));
   try {
-    fill(folder, processor, dist, targetPackages(processor, scratch));
+    populate(folder, processor, dist, targetPackages(processor, scratch));
   } finally {
     rmSync(scratch, { recursive: true });
   }
 }
 
-function fill(folder: string, processor: Processor, dist: string, { root, node }: TargetPackages): void {
+function populate(folder: string, processor: Architecture, dist: string, { root, node }: TargetPackages): void {
   const natives = `native-bindings/prebuilt/linux-${processor}-glibc/*`;
   copyFiles(repositoryRoot, folder, ['LICENSE', 'bin/*.{js,sh}', 'bin/millrace', natives], ['bin/check-node.sh']);
   // Embedded brokers only ship in the npm package.
   copyFiles(dist, join(folder, 'dist'), ['**'], ['embed', 'workers/*embedded.cjs', '**/stamp']);
-  const packages = packagesWithTheirs(packagesBesideBundle, root, processor);
+  const packages = withDependencies(packagesBesideBundle, root, processor);
   for (const path of packages) {
     const wanted = ['{LICENSE,LICENCE,license}*', 'package.json', '{.,dist/**}/*.{js,cjs,mjs,node}'];
     copyFiles(join(root, path), join(folder, path), wanted, []);
@@ -50,11 +50,11 @@ function fill(folder: string, processor: Processor, dist: string, { root, node }
   writeFileIn(folder, 'LICENSE.node', readFileSync(join(node, 'LICENSE')));
   writeFileIn(folder, 'package.json', packedManifest(readSource('package.json')));
   writeFileIn(folder, 'sbom.cdx.json', sbomOf(packages, readFileSync(join(dist, 'licences.txt'), 'utf8')));
-  openFolders(folder);
+  makeFoldersReadable(folder);
 }
 
 /** Returns the paths of these packages and their transitive dependencies on this architecture. */
-function packagesWithTheirs(names: readonly string[], root: string, processor: Processor): string[] {
+function withDependencies(names: readonly string[], root: string, processor: Architecture): string[] {
   const paths = new Set(names.map((name) => `node_modules/${name}`));
   for (const path of paths) {
     if (!existsSync(join(root, path))) throw new Error(`${path} is not installed for ${processor}`);
@@ -94,10 +94,10 @@ export function writeFileIn(folder: string, path: string, content: string | Buff
 }
 
 /** Makes the folder and its subfolders accessible to all users, regardless of the umask. */
-export function openFolders(folder: string): void {
+export function makeFoldersReadable(folder: string): void {
   for (const path of globSync(['**', '**/.bin'], { cwd: folder, withFileTypes: true })) {
     if (path.isDirectory()) chmodSync(join(path.parentPath, path.name), 0o755);
   }
 }
 
-if (import.meta.main) makeInstallation(resolve(process.argv[2]), ownCpu());
+if (import.meta.main) makeInstallation(resolve(process.argv[2]), hostArchitecture());

@@ -17,19 +17,19 @@ import { makeInstallation } from './installation.ts';
 import { notesOf } from './notes.ts';
 import { runProgram } from './run-program.ts';
 import { makeSingleFile } from './single-file.ts';
-import { manifest, ownCpu, type Processor, processors } from './target-packages.ts';
+import { type Architecture, hostArchitecture, manifest, processors } from './target-packages.ts';
 
 const folder = join(repositoryRoot, 'release');
 const { version } = manifest;
 
-const say = (text: string): boolean => process.stdout.write(`${text}\n`);
+const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
 function release(scratch: string): void {
   const options = { 'system-image': { type: 'string' }, 'without-image': { type: 'boolean' } } as const;
   const { 'system-image': systemImage, 'without-image': isWithoutImage } = parseArgs({ options }).values;
   const notes = checkedNotes();
   for (const program of isWithoutImage ? ['dpkg-deb'] : ['dpkg-deb', 'buildah']) runProgram(program, ['--version']);
-  say('Checking the sources and the package …');
+  printLine('Checking the sources and the package …');
   runProgram('npm', ['run', '--silent', 'check']);
   runProgram('npm', ['run', '--silent', 'check:package']);
 
@@ -37,7 +37,7 @@ function release(scratch: string): void {
   mkdirSync(folder);
   // This also bundles the sources into dist/, from which all other artifacts are built.
   runProgram('npm', ['pack', '--silent', '--pack-destination', folder]);
-  for (const processor of Object.keys(processors) as Processor[]) makeFilesFor(processor, join(scratch, processor));
+  for (const processor of Object.keys(processors) as Architecture[]) makeFilesFor(processor, join(scratch, processor));
   if (!isWithoutImage) makeImageFile(scratch, systemImage);
   const names = readdirSync(folder).sort();
   const sumOf = (name: string) =>
@@ -47,7 +47,7 @@ function release(scratch: string): void {
   writeFileSync(join(folder, 'SHA256SUMS'), names.map((name) => `${sumOf(name)}  ${name}\n`).join(''));
   writeFileSync(join(folder, 'notes.md'), notes);
 
-  say(`release/ has notes.md, SHA256SUMS and
+  printLine(`release/ has notes.md, SHA256SUMS and
 
     ${names.join('\n    ')}
 
@@ -72,8 +72,8 @@ function checkedNotes(): string {
   return notes;
 }
 
-function makeFilesFor(processor: Processor, installation: string): void {
-  say(`Making the single file and the Debian package for ${processor} …`);
+function makeFilesFor(processor: Architecture, installation: string): void {
+  printLine(`Making the single file and the Debian package for ${processor} …`);
   makeInstallation(installation, processor);
   const name = join(folder, `millrace-${version}-linux-${processor}`);
   makeSingleFile(installation, name);
@@ -85,8 +85,8 @@ function makeFilesFor(processor: Processor, installation: string): void {
 
 /** The Dockerfile runs programs inside the image, so it is only built for this machine's architecture. */
 function makeImageFile(scratch: string, systemImage: string | undefined): void {
-  const processor = ownCpu();
-  say(`Making the image for ${processor} …`);
+  const processor = hostArchitecture();
+  printLine(`Making the image for ${processor} …`);
   const [storage, archive] = [join(scratch, 'images'), join(scratch, 'image.tar')];
   const buildArguments = systemImage === undefined ? {} : { SYSTEM_IMAGE: systemImage };
   buildImage({ storage, installation: join(scratch, processor), buildArguments });

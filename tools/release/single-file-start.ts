@@ -17,7 +17,7 @@ declare const KAFKA_COMMANDS: readonly string[];
 const given = process.argv.slice(2);
 // Millrace starts its other processes as `node SCRIPT`, with a script that is unpacked already.
 const isScript = given[0]?.includes(`/${BUILD_NAME}/`) && given[0].endsWith('.js');
-const [script, ...words] = isScript ? given : commandLine(unpacked());
+const [script, ...words] = isScript ? given : commandLine(ensureUnpacked());
 // `millrace stop` and `millrace doctor` recognize a node by its command line in the process list.
 if (script.endsWith('/bin/millrace.js') && commandOf(words) === null && process.argv0 !== 'node') {
   process.execve!(process.execPath, ['node', script, ...words], process.env);
@@ -41,12 +41,12 @@ function commandLine(folder: string): string[] {
 }
 
 /** Returns the installation's folder, after restoring any missing or corrupt files. */
-function unpacked(): string {
+function ensureUnpacked(): string {
   try {
     const { MILLRACE_UNPACK_DIR, XDG_CACHE_HOME } = process.env;
     const parent = resolve(MILLRACE_UNPACK_DIR || join(XDG_CACHE_HOME || join(homedir(), '.cache'), 'millrace'));
-    const folder = ownFolder(join(ownFolder(parent), BUILD_NAME));
-    for (const path of getAssetKeys()) renew(join(folder, path), Buffer.from(getRawAsset(path)));
+    const folder = privateFolder(join(privateFolder(parent), BUILD_NAME));
+    for (const path of getAssetKeys()) writeIfChanged(join(folder, path), Buffer.from(getRawAsset(path)));
     return folder;
   } catch (error) {
     process.stderr.write(
@@ -57,7 +57,7 @@ function unpacked(): string {
 }
 
 /** Code is run from this folder, so no other user may be able to change it. */
-function ownFolder(path: string): string {
+function privateFolder(path: string): string {
   mkdirSync(path, { recursive: true, mode: 0o700 });
   const { uid, mode } = statSync(path);
   if (uid !== process.geteuid!() && uid !== 0) throw new Error(`${path} belongs to another user`);
@@ -66,7 +66,7 @@ function ownFolder(path: string): string {
 }
 
 /** Several processes may do this at once. */
-function renew(path: string, content: Buffer): void {
+function writeIfChanged(path: string, content: Buffer): void {
   if (existsSync(path) && readFileSync(path).equals(content)) return;
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   const partial = `${path}.${randomUUID()}`;

@@ -6,7 +6,7 @@ import { runProgram } from './run-program.ts';
 
 /** Maps Node's architecture names to those of Debian and container images. All targets are Linux with glibc. */
 export const processors = { x64: 'amd64', arm64: 'arm64' } as const;
-export type Processor = keyof typeof processors;
+export type Architecture = keyof typeof processors;
 
 export const manifest: {
   readonly version: string;
@@ -15,7 +15,7 @@ export const manifest: {
   readonly devDependencies: { readonly node: string };
 } = JSON.parse(readSource('package.json'));
 
-export function ownCpu(): Processor {
+export function hostArchitecture(): Architecture {
   if (process.arch === 'x64' || process.arch === 'arm64') return process.arch;
   throw new Error(`there is no release for the processor ${process.arch}`);
 }
@@ -28,7 +28,7 @@ export interface TargetPackages {
 }
 
 /** Uses the checkout's packages if they match. Otherwise, npm installs the locked versions into `scratch`. */
-export function targetPackages(processor: Processor, scratch: string): TargetPackages {
+export function targetPackages(processor: Architecture, scratch: string): TargetPackages {
   const name = `node-linux-${processor}`;
   const own = join(repositoryRoot, 'node_modules/node/node_modules', name);
   if (existsSync(own)) return { root: repositoryRoot, node: own };

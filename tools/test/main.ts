@@ -66,7 +66,7 @@ function announce(all: readonly string[], { short, needingPrograms, long }: Sele
 }
 
 /** Prints what `npm test` omitted. */
-function nameRest({ needingPrograms, long }: Selection): void {
+function printOmitted({ needingPrograms, long }: Selection): void {
   process.stdout.write(
     `\nLeft to \`npm run test:all\`: test files that need Java, kcat, Python, a browser or another program ` +
       `(${needingPrograms.length}), and long ones (${long.length}):\n${long.map((file) => `  ${file}\n`).join('')}`,
@@ -78,7 +78,7 @@ function hasLongForm(file: string): boolean {
 }
 
 /** Prints the slowest files. */
-function nameSlowest(outcomes: readonly Outcome[]): void {
+function printSlowest(outcomes: readonly Outcome[]): void {
   const slowest = [...outcomes].sort((a, b) => b.wallSeconds - a.wallSeconds).slice(0, slowestNamed);
   const lines = slowest.map(({ file, wallSeconds, cpuSeconds }) => {
     return `${wallSeconds.toFixed(1).padStart(7)} s ${cpuSeconds.toFixed(1).padStart(7)} s  ${file}\n`;
@@ -93,7 +93,7 @@ const selection = filters.length === 0 && !flags.long ? selectFiles(matching, fi
 const files = selection === null ? matching : announce(matching, selection);
 if (files.length === 0) process.stderr.write(`No file of tests matches: ${filters.join(' ')}\n`);
 const outcomes = await runFiles(new Schedule(files, costs, cores));
-if (files.length > fewFiles) nameSlowest(outcomes);
+if (files.length > fewFiles) printSlowest(outcomes);
 const again = filters.length === 0 ? filesToRunAgain(outcomes) : [];
 if (again.length > 0) {
   process.stdout.write(`\nOnce more, alone, as a diagnosis: ${again.join(' ')}\n`);
@@ -102,6 +102,6 @@ if (again.length > 0) {
 }
 // What the long forms cost says nothing about the short ones.
 if (flags.record && !flags.long) writeFileCosts(outcomes);
-if (selection !== null && !flags.all) nameRest(selection);
+if (selection !== null && !flags.all) printOmitted(selection);
 process.stdout.write(`\n${totals(outcomes)}`);
 process.exitCode = outcomes.length > 0 && outcomes.every(({ failures }) => failures.length === 0) ? 0 : 1;

@@ -17,13 +17,13 @@ export interface Outcome {
 }
 
 /** Whether an event belongs to the enclosing run. Events of the tests themselves name their file. */
-export function isOfRun({ type, data }: TestEvent): boolean {
+export function isRunLevelEvent({ type, data }: TestEvent): boolean {
   return (type === 'test:summary' || type === 'test:diagnostic' || type === 'test:plan') && data.file === undefined;
 }
 
 export function readOutcome(events: readonly TestEvent[]): Pick<Outcome, 'counts' | 'failures'> {
   const failures = events.flatMap(({ type, data }) => (type === 'test:fail' ? [data.name] : []));
-  const summary = events.findLast((event) => event.type === 'test:summary' && isOfRun(event));
+  const summary = events.findLast((event) => event.type === 'test:summary' && isRunLevelEvent(event));
   if (summary?.type !== 'test:summary') throw new Error('a run of tests ended without its summary');
   return { counts: summary.data.counts, failures };
 }

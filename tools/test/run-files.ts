@@ -9,7 +9,7 @@ import { spec, type TestEvent } from 'node:test/reporters';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { repositoryRoot } from '../source-files.ts';
 import { killProcessTree } from './kill-process-tree.ts';
-import { isOfRun, type Outcome, readOutcome, unfinishedTests } from './outcome.ts';
+import { isRunLevelEvent, type Outcome, readOutcome, unfinishedTests } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
 
 /**
@@ -80,7 +80,7 @@ async function runFile(file: string, deadlineMs: number, report: NodeJS.Writable
   for await (const event of stream as AsyncIterable<TestEvent>) events.push(event);
   clearTimeout(deadline);
   const cpuSeconds = cpuSecondsOfChildren();
-  for (const event of events) if (!isOfRun(event)) report.write(event as unknown as string);
+  for (const event of events) if (!isRunLevelEvent(event)) report.write(event as unknown as string);
   return { file, ...readOutcome(events), wallSeconds: (performance.now() - startedAtMs) / 1000, cpuSeconds };
 }
 

@@ -1,6 +1,6 @@
 import { readLayerTable } from '../layers.ts';
 import { layerOf, listFiles, readSource } from '../source-files.ts';
-import { type Complaint, tidy } from './rules.ts';
+import { tidy, type Violation } from './rules.ts';
 
 /** Lists the sources that the rules apply to, which excludes generated files. */
 export function tidyFiles(): string[] {
@@ -10,7 +10,7 @@ export function tidyFiles(): string[] {
 }
 
 /** Returns the tree's rule violations, except those on the list of exceptions, which may only shrink. */
-export function tidyTree(): Complaint[] {
+export function tidyTree(): Violation[] {
   const exceptions = JSON.parse(readSource('tools/tidy/exceptions.json')) as string[];
   const pure = new Set(readLayerTable().pure);
   return tidyFiles()

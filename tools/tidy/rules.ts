@@ -39,15 +39,15 @@ export const bans: readonly Ban[] = [
 export const maxFileLines = 500;
 export const maxFunctionLines = 70;
 
-export interface Complaint {
+export interface Violation {
   readonly path: string;
   readonly line: number;
   readonly what: string;
 }
 
 /** Checks one file. Comments count for the word bans only. */
-export function tidy(path: string, source: string, pure: boolean): Complaint[] {
-  const complaints: Complaint[] = [];
+export function tidy(path: string, source: string, pure: boolean): Violation[] {
+  const complaints: Violation[] = [];
   const lines = source.split('\n');
   if (lines.length - 1 > maxFileLines) {
     complaints.push({ path, line: lines.length, what: `${lines.length - 1} lines; at most ${maxFileLines}` });
@@ -65,8 +65,8 @@ export function tidy(path: string, source: string, pure: boolean): Complaint[] {
 }
 
 /** Finds overlong functions and methods. A body ends at the first closing brace with the same indentation. */
-function longFunctions(path: string, lines: readonly string[]): Complaint[] {
-  const complaints: Complaint[] = [];
+function longFunctions(path: string, lines: readonly string[]): Violation[] {
+  const complaints: Violation[] = [];
   const opening =
     /^(\s*)(?:export\s+)?(?:(?:async\s+)?function\b|(?:(?:private|protected|public|static|override|async|get|set)\s+)*[\w#*]+\s*(?:<[^>]*>)?\([^;]*\)[^;=]*\{$)/;
   const keyword = /^\s*(?:if|for|while|switch|catch|else|do|try|return|describe|test|it|before|after)\b/;

@@ -35,8 +35,8 @@ function* pointsOfMetric(metric: Uint8Array, common: readonly Label[]): Generato
   const name = textOf(metric, field.metric.name) ?? '';
   const [points] = [...partsOf(metric, field.metric.sum), ...partsOf(metric, field.metric.gauge)];
   if (name === '' || points === undefined) return;
-  const isDelta = wholeNumberOf(points, field.points.temporality) === temporality.delta;
-  const isCounter = wholeNumberOf(points, field.points.isMonotonic) === 1;
+  const isDelta = integerOf(points, field.points.temporality) === temporality.delta;
+  const isCounter = integerOf(points, field.points.isMonotonic) === 1;
   for (const point of partsOf(points, field.points.dataPoints)) {
     const [asDouble] = valuesOf(point, field.numberPoint.asDouble, WireType.Bit64, (reader) => reader.double());
     const [asInt] = valuesOf(point, field.numberPoint.asInt, WireType.Bit64, (reader) => Number(reader.sfixed64()));
@@ -51,8 +51,8 @@ function* pointsOfMetric(metric: Uint8Array, common: readonly Label[]): Generato
 function attributesOf(message: Uint8Array, number: number): Label[] {
   const labelOf = (pair: Uint8Array): Label => {
     const [value = new Uint8Array(0)] = partsOf(pair, field.keyValue.value);
-    const flag = wholeNumberOf(value, field.anyValue.bool);
-    const other = flag === undefined ? (wholeNumberOf(value, field.anyValue.int) ?? '') : flag !== 0;
+    const flag = integerOf(value, field.anyValue.bool);
+    const other = flag === undefined ? (integerOf(value, field.anyValue.int) ?? '') : flag !== 0;
     return [textOf(pair, field.keyValue.key) ?? '', textOf(value, field.anyValue.string) ?? String(other)];
   };
   return [...partsOf(message, number).take(clientMetricLimits.attributes).map(labelOf)];
@@ -63,7 +63,7 @@ function textOf(message: Uint8Array, number: number): string | undefined {
   return bytes && decoder.decode(bytes.subarray(0, longestPushedText));
 }
 
-function wholeNumberOf(message: Uint8Array, number: number): number | undefined {
+function integerOf(message: Uint8Array, number: number): number | undefined {
   const [value] = valuesOf(message, number, WireType.Varint, (reader) => Number(reader.int64()));
   return value;
 }

@@ -14,33 +14,37 @@ import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts'
 import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';
 
-const named = (name: string, value: string, help: string): Option => ({ name, value, help });
+const valueOption = (name: string, value: string, help: string): Option => ({ name, value, help });
 
 export const program: OptionProgram = {
   summary: 'Show and change access control lists.',
   options: [
     bootstrapServer,
-    named('bootstrap-controller', 'host:port', 'Controllers to connect to instead of brokers.'),
+    valueOption('bootstrap-controller', 'host:port', 'Controllers to connect to instead of brokers.'),
     commandConfig,
     { name: 'add', help: 'Add entries that allow or deny an operation.' },
     { name: 'remove', help: 'Remove the described entries, or all entries of the named resources.' },
     { name: 'list', help: 'Show the entries of the named resources, or all entries.' },
-    named('topic', 'name', 'A topic; * for all.'),
-    named('group', 'name', 'A group; * for all.'),
-    named('transactional-id', 'id', 'A transactional id; * for all.'),
-    named('delegation-token', 'id', 'A delegation token; * for all.'),
-    named('user-principal', 'user', 'The owner of delegation tokens; * for all.'),
+    valueOption('topic', 'name', 'A topic; * for all.'),
+    valueOption('group', 'name', 'A group; * for all.'),
+    valueOption('transactional-id', 'id', 'A transactional id; * for all.'),
+    valueOption('delegation-token', 'id', 'A delegation token; * for all.'),
+    valueOption('user-principal', 'user', 'The owner of delegation tokens; * for all.'),
     { name: 'cluster', help: 'The cluster as a whole.' },
-    named('resource-pattern-type', 'type', 'literal (the default) or prefixed; also any or match, except with --add.'),
-    named('allow-principal', 'user', 'The user to allow, as User:name; User:* for all users.'),
-    named('deny-principal', 'user', 'The user to deny, whatever other entries allow.'),
-    named('allow-host', 'address', 'The address from which it is allowed. Default: all.'),
-    named('deny-host', 'address', 'The address from which it is denied. Default: all.'),
-    named('operation', 'name', 'The operation to allow or deny, such as Read. Default: All.'),
+    valueOption(
+      'resource-pattern-type',
+      'type',
+      'literal (the default) or prefixed; also any or match, except with --add.',
+    ),
+    valueOption('allow-principal', 'user', 'The user to allow, as User:name; User:* for all users.'),
+    valueOption('deny-principal', 'user', 'The user to deny, whatever other entries allow.'),
+    valueOption('allow-host', 'address', 'The address from which it is allowed. Default: all.'),
+    valueOption('deny-host', 'address', 'The address from which it is denied. Default: all.'),
+    valueOption('operation', 'name', 'The operation to allow or deny, such as Read. Default: All.'),
     { name: 'producer', help: 'Allow what a producer needs: Write, Describe and Create on the topics.' },
     { name: 'idempotent', help: 'With --producer: also IdempotentWrite on the cluster.' },
     { name: 'consumer', help: 'Allow what a consumer needs: Read and Describe on the topics, and Read on the groups.' },
-    named('principal', 'user', 'With --list: only the entries of this user.'),
+    valueOption('principal', 'user', 'With --list: only the entries of this user.'),
     { name: 'force', help: 'With --remove: do not ask for confirmation.' },
   ],
 };

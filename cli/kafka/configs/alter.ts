@@ -22,15 +22,20 @@ export async function alter(client: Client, { entities }: Task, changes: Changes
   if (isResource(first)) return alterResource(client, first, changes);
   const { set, remove } = changes;
   if (first.type === 'ips') {
-    refuseOthers([...set.keys(), ...remove], addressQuotaNames, 'Only connection quota configs can be added', first);
+    rejectUnknownKeys(
+      [...set.keys(), ...remove],
+      addressQuotaNames,
+      'Only connection quota configs can be added',
+      first,
+    );
   } else if (entities.some(({ type }) => type === 'clients')) {
     const clients: Entity = { type: 'clients', name: undefined };
-    refuseOthers([...set.keys()], quotaNames, 'Only quota configs can be added', clients);
-    refuseOthers(remove, quotaNames, 'Only quota configs can be deleted', clients);
+    rejectUnknownKeys([...set.keys()], quotaNames, 'Only quota configs can be added', clients);
+    rejectUnknownKeys(remove, quotaNames, 'Only quota configs can be deleted', clients);
   } else {
     const known = [...quotaNames, ...mechanismNames];
-    refuseOthers([...set.keys()], known, 'Only quota and SCRAM credential configs can be added', first);
-    refuseOthers(remove, known, 'Only quota and SCRAM credential configs can be deleted', first);
+    rejectUnknownKeys([...set.keys()], known, 'Only quota and SCRAM credential configs can be added', first);
+    rejectUnknownKeys(remove, known, 'Only quota and SCRAM credential configs can be deleted', first);
     const keys = [...set.keys(), ...remove];
     const credentials = keys.filter((key) => mechanismNames.includes(key));
     if (credentials.length > 0 && credentials.length < keys.length) {
@@ -48,7 +53,7 @@ export async function alter(client: Client, { entities }: Task, changes: Changes
   return alterQuotas(client, entities, changes);
 }
 
-function refuseOthers(keys: readonly string[], known: readonly string[], why: string, { type }: Entity): void {
+function rejectUnknownKeys(keys: readonly string[], known: readonly string[], why: string, { type }: Entity): void {
   const others = keys.filter((key) => !known.includes(key));
   if (others.length === 0) return;
   throw new OptionError(`${why} for '${type}' using --bootstrap-server. Unexpected config names: ${others.join(',')}`);

@@ -4,9 +4,9 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { CommandError } from '../../kit/command-error.ts';
 import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
+import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';
-import { repeated } from '../../kit/repeated.ts';
 
 /** In the order in which errors list them. */
 const entityTypes = [
@@ -123,7 +123,7 @@ export async function readTask(given: ParsedOptions): Promise<Task> {
 function readEntities(given: ParsedOptions): [Entity, ...Entity[]] {
   const short = [...shortForms, ...defaults].filter(([option]) => given.has(option));
   const types = [...given.values('entity-type'), ...short.map(([, type]) => type)];
-  const twice = repeated(types);
+  const twice = duplicatesOf(types);
   if (twice.length > 0) throw new CommandError(`Duplicate entity type(s) specified: ${twice.join(',')}`);
   if (!given.has('bootstrap-server') && !given.has('bootstrap-controller')) {
     throw new CommandError('Either --bootstrap-server or --bootstrap-controller must be specified.');
@@ -148,12 +148,12 @@ function readEntities(given: ParsedOptions): [Entity, ...Entity[]] {
   if (given.has('bootstrap-server') && given.has('bootstrap-controller')) {
     throw new CommandError('Only one of --bootstrap-server or --bootstrap-controller can be specified');
   }
-  const names = isLong ? longNames(given) : short.map(([option]) => given.value(option) ?? '');
+  const names = isLong ? entityNames(given) : short.map(([option]) => given.value(option) ?? '');
   return [{ type: first, name: names[0] }, ...(isPair ? [{ type: second, name: names[1] }] : [])];
 }
 
 /** `--entity-name` and `--entity-default` are matched to the entity types by position. */
-function longNames(given: ParsedOptions): string[] {
+function entityNames(given: ParsedOptions): string[] {
   const names = [...given.values('entity-name')];
   return given.order.flatMap((option) => {
     if (option === 'entity-default') return [''];

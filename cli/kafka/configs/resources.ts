@@ -53,7 +53,7 @@ export async function describeResources(
   write: (text: string) => void,
 ): Promise<void> {
   const kind = kinds[type];
-  const names = await existing(client, kind, type);
+  const names = await existingNames(client, kind, type);
   if (name && type !== 'broker-loggers' && !names.includes(name)) {
     write(`The ${kind.noun} '${name}' doesn't exist and doesn't have dynamic config.\n`);
     return;
@@ -89,7 +89,7 @@ function configLine({ name, value, isSensitive, synonyms }: DescribeConfigsResou
 }
 
 /** The sorted names of the existing entities. */
-async function existing(client: Client, kind: Kind, type: ResourceType): Promise<string[]> {
+async function existingNames(client: Client, kind: Kind, type: ResourceType): Promise<string[]> {
   if (type === 'topics') return (await client.admin.listTopics()).visible.map(({ name }) => name);
   if (type === 'brokers') return (await client.admin.nodes()).sort((a, b) => a - b).map(String);
   if (type === 'broker-loggers') return [];

@@ -1,9 +1,9 @@
 /** Options shared by `kafka-console-consumer.sh` and `kafka-console-share-consumer.sh`. */
 import { type Option, OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import { fileAndValues, type PropertyValues } from '../../kit/property-values.ts';
-import { type RenamedOption, refuseBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
+import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
 
-export interface Printing {
+export interface PrintOptions {
   readonly formatter: string;
   readonly formatterProperties: PropertyValues;
   readonly maxMessages: number;
@@ -43,10 +43,10 @@ export const printOptions: readonly Option[] = [
 ];
 
 /** Throws CommandError. */
-export function printingOf(parsed: ParsedOptions, say: (line: string) => void): Printing {
+export function printOptionsOf(parsed: ParsedOptions, say: (line: string) => void): PrintOptions {
   const timeoutMs = parsed.integer('timeout-ms') ?? -1;
   const maxMessages = parsed.integer('max-messages') ?? -1;
-  refuseBothNames(parsed, 'property', 'formatter-property');
+  rejectBothNames(parsed, 'property', 'formatter-property');
   warnOfOldNames(parsed, [renamedInBoth.formatter], 'Option', say);
   const properties = fileAndValues(parsed.value('formatter-config'), valuesOf(parsed, renamedInBoth.formatter));
   for (const name of ['key', 'value']) {

@@ -1,14 +1,14 @@
 /** Formats records like Apache Kafka's DefaultMessageFormatter, and accepts the same properties. */
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import { isTrue } from '../../../engine/metadata/config/types.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 import { type Deserializer, deserializerOf } from './deserializers.ts';
 
 /** Appends the formatted record to `output`. Throws DeserializeError. */
-export type Formatter = (record: ReadRecord, output: Uint8Array[]) => void;
+export type Formatter = (record: ConsumerRecord, output: Uint8Array[]) => void;
 
 /** Only share group records have a delivery count. */
-type Column = (record: ReadRecord & { readonly deliveryCount?: number }, output: Uint8Array[]) => void;
+type Column = (record: ConsumerRecord & { readonly deliveryCount?: number }, output: Uint8Array[]) => void;
 
 const encoder = new TextEncoder();
 const colon = encoder.encode(':');

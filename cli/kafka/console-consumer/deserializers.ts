@@ -11,7 +11,7 @@ export class DeserializeError extends Error {
 
 const classPrefix = 'org.apache.kafka.common.serialization.';
 
-function sized(name: string, sizeBytes: number, read: (view: DataView) => string): Deserializer {
+function fixedSize(name: string, sizeBytes: number, read: (view: DataView) => string): Deserializer {
   return (bytes) => {
     if (bytes.length !== sizeBytes) {
       throw new DeserializeError(`Size of data received by ${name} is not ${sizeBytes}`);
@@ -25,14 +25,14 @@ const text = new TextDecoder('utf-8', { ignoreBOM: true });
 const deserializers: Readonly<Record<string, Deserializer>> = {
   StringDeserializer: (bytes) => text.decode(bytes),
   ByteArrayDeserializer: (bytes) => bytes,
-  BytesDeserializer: (bytes) => Array.from(bytes, shownByte).join(''),
+  BytesDeserializer: (bytes) => Array.from(bytes, escapeByte).join(''),
   ByteBufferDeserializer: ({ length }) => `java.nio.HeapByteBuffer[pos=0 lim=${length} cap=${length}]`,
-  ShortDeserializer: sized('ShortDeserializer', 2, (view) => String(view.getInt16(0))),
-  IntegerDeserializer: sized('IntegerDeserializer', 4, (view) => String(view.getInt32(0))),
-  LongDeserializer: sized('LongDeserializer', 8, (view) => String(view.getBigInt64(0))),
-  FloatDeserializer: sized('Deserializer', 4, (view) => floatText(view.getFloat32(0))),
-  DoubleDeserializer: sized('Deserializer', 8, (view) => doubleText(view.getFloat64(0))),
-  BooleanDeserializer: sized('BooleanDeserializer', 1, (view) => booleanText(view.getUint8(0))),
+  ShortDeserializer: fixedSize('ShortDeserializer', 2, (view) => String(view.getInt16(0))),
+  IntegerDeserializer: fixedSize('IntegerDeserializer', 4, (view) => String(view.getInt32(0))),
+  LongDeserializer: fixedSize('LongDeserializer', 8, (view) => String(view.getBigInt64(0))),
+  FloatDeserializer: fixedSize('Deserializer', 4, (view) => floatText(view.getFloat32(0))),
+  DoubleDeserializer: fixedSize('Deserializer', 8, (view) => doubleText(view.getFloat64(0))),
+  BooleanDeserializer: fixedSize('BooleanDeserializer', 1, (view) => booleanText(view.getUint8(0))),
   UUIDDeserializer: (bytes) => uuid(text.decode(bytes)),
   VoidDeserializer: () => {
     throw new DeserializeError('Data should be null for a VoidDeserializer.');
@@ -50,7 +50,7 @@ export function deserializerOf(className: string): Deserializer {
   );
 }
 
-function shownByte(byte: number): string {
+function escapeByte(byte: number): string {
   const isPlain = byte >= 0x20 && byte <= 0x7e && byte !== 0x5c;
   return isPlain ? String.fromCharCode(byte) : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
 }

@@ -10,10 +10,10 @@ import { topicPattern } from '../../kit/name-pattern.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
-import { type RenamedOption, refuseBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
-import { namedGroup, type Printing, printingOf, printOptions, renamedInBoth } from './common-options.ts';
+import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
+import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 
-export interface ConsumerOptions extends Printing {
+export interface ConsumerOptions extends PrintOptions {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly reader: ReaderSettings;
@@ -51,8 +51,8 @@ const program: OptionProgram = {
 /** Throws CommandError and TextRequested. */
 export function parseConsumerOptions(parameters: readonly string[], say: (line: string) => void): ConsumerOptions {
   const parsed = parseOptionProgram(program, parameters);
-  refuseBothNames(parsed, 'consumer-property', 'command-property');
-  refuseBothNames(parsed, 'consumer.config', 'command-config');
+  rejectBothNames(parsed, 'consumer-property', 'command-property');
+  rejectBothNames(parsed, 'consumer.config', 'command-config');
   warnOfOldNames(parsed, [renamed.property, renamed.config], 'Option', say);
   requireConsistent(parsed);
   const [config] = valuesOf(parsed, renamed.config);
@@ -60,7 +60,7 @@ export function parseConsumerOptions(parameters: readonly string[], say: (line: 
   const group = groupOf(parsed);
   setReset(parsed, properties);
   if (parsed.has('isolation-level')) properties.set('isolation.level', parsed.value('isolation-level')!);
-  const printing = printingOf(parsed, say);
+  const printing = printOptionsOf(parsed, say);
   const topic = parsed.value('topic') ?? null;
   return {
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),

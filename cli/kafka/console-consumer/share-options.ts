@@ -8,10 +8,10 @@ import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
-import { refuseBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
-import { namedGroup, type Printing, printingOf, printOptions, renamedInBoth } from './common-options.ts';
+import { rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
+import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 
-export interface ShareConsumerOptions extends Printing {
+export interface ShareConsumerOptions extends PrintOptions {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly consumer: ShareConsumerSettings;
@@ -48,12 +48,12 @@ export function parseShareConsumerOptions(
   if (parsed.has('reject') && parsed.has('release')) {
     throw new OptionError('At most one of --reject and --release may be specified.');
   }
-  for (const { old, now } of [renamed.property, renamed.config]) refuseBothNames(parsed, old, now);
+  for (const { old, now } of [renamed.property, renamed.config]) rejectBothNames(parsed, old, now);
   warnOfOldNames(parsed, [renamed.property, renamed.config], 'Option', say);
   const properties = fileAndValues(valuesOf(parsed, renamed.config)[0], valuesOf(parsed, renamed.property));
   const group = namedGroup(parsed, renamed.config) ?? defaultName;
   return {
-    ...printingOf(parsed, say),
+    ...printOptionsOf(parsed, say),
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
     connect: { clientId: defaultName, ...clientSettings(properties) },
     consumer: shareSettings(properties, group, parsed.value('topic')!),

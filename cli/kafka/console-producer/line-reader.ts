@@ -45,7 +45,7 @@ export function lineFormat(properties: PropertyValues): LineFormat {
     ignoresErrors: isOn('ignore.error'),
     keySeparator: latin1(separators['key.separator']),
     headersDelimiter: latin1(separators['headers.delimiter']),
-    headersSeparator: expressionOf(separators['headers.separator']),
+    headersSeparator: separatorRegex(separators['headers.separator']),
     headerKeySeparator: latin1(separators['headers.key.separator']),
     nullMarker: nullMarker === undefined ? null : latin1(nullMarker),
   };
@@ -61,7 +61,7 @@ const distinct = [
   ['null.marker', 'headers.key.separator'],
 ] as const;
 
-function expressionOf(separator: string): RegExp {
+function separatorRegex(separator: string): RegExp {
   try {
     return new RegExp(latin1(separator));
   } catch (error) {

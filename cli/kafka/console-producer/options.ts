@@ -9,7 +9,7 @@ import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues, integerProperty } from '../../kit/property-values.ts';
-import { type RenamedOption, refuseBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
+import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
 import { type LineFormat, lineFormat } from './line-reader.ts';
 
 export interface ProducerOptions {
@@ -89,9 +89,9 @@ const defaultReader = 'org.apache.kafka.tools.LineMessageReader';
 export function parseProducerOptions(parameters: readonly string[], say: (line: string) => void): ProducerOptions {
   const parsed = parseOptionProgram(program, parameters);
   requireOptions(parsed, 'topic');
-  refuseBothNames(parsed, 'command-config', 'producer.config');
-  refuseBothNames(parsed, 'command-property', 'producer-property');
-  refuseBothNames(parsed, 'reader-property', 'property');
+  rejectBothNames(parsed, 'command-config', 'producer.config');
+  rejectBothNames(parsed, 'command-property', 'producer-property');
+  rejectBothNames(parsed, 'reader-property', 'property');
   warnOfOldNames(parsed, Object.values(renamed), 'Warning:', say);
   if (parsed.has('max-partition-memory-bytes')) {
     say(

@@ -1,16 +1,16 @@
 /** `--delete` and `--delete-offsets`. */
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { type DeletedOffset, deleteGroup, deleteGroupOffsets } from '../../../client/groups.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
-import type { Say } from '../../kit/say.ts';
+import type { PrintLine } from '../../kit/print-line.ts';
 import { parseTopicArgument } from './scope.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 
-export async function deleteGroups(client: Client, groups: readonly string[], say: Say): Promise<void> {
+export async function deleteGroups(client: Client, groups: readonly string[], say: PrintLine): Promise<void> {
   const names = [...new Set(groups)];
   const results = await Promise.all(names.map(async (group) => ({ group, error: await tryDelete(client, group) })));
   const quoted = (some: typeof results): string => some.map(({ group }) => `'${group}'`).join(', ');
@@ -49,7 +49,12 @@ interface Outcome {
   readonly code: number;
 }
 
-export async function deleteOffsets(client: Client, group: string, topics: readonly string[], say: Say): Promise<void> {
+export async function deleteOffsets(
+  client: Client,
+  group: string,
+  topics: readonly string[],
+  say: PrintLine,
+): Promise<void> {
   const { partitions, missing } = await findPartitions(client, topics);
   let groupError: number = errorCode.NONE;
   let deleted: DeletedOffset[] = [];

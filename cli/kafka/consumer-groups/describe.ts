@@ -1,10 +1,10 @@
 /** `--describe`: offsets and lag, members, or state and coordinator of groups. */
-import { isError, partitionName } from '../../../client/ask-leaders.ts';
+import { isError, partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { describeGroup, type GroupDescription, type GroupOffset, groupOffsets } from '../../../client/groups.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { membersTable } from './members-table.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 
@@ -35,7 +35,7 @@ export async function describeGroups(
 }
 
 /** Prints a note about the group's state. Returns false if the group no longer exists. */
-function remark({ group, state }: GroupDescription, { say, warn }: Output): boolean {
+function reportState({ group, state }: GroupDescription, { say, warn }: Output): boolean {
   if (state === 'Dead') say(`\nError: Consumer group '${group}' does not exist.`);
   else if (state === 'Empty') warn(`\nConsumer group '${group}' has no active members.`);
   else if (state !== 'Stable') warn(`\nWarning: Consumer group '${group}' is rebalancing.`);
@@ -43,12 +43,12 @@ function remark({ group, state }: GroupDescription, { say, warn }: Output): bool
 }
 
 function showMembers(group: GroupDescription, isVerbose: boolean, output: Output): void {
-  remark(group, output);
+  reportState(group, output);
   output.say(`\n${membersTable(group, isVerbose).join('\n')}`);
 }
 
 function showState(group: GroupDescription, isVerbose: boolean, output: Output): void {
-  if (!remark(group, output)) return;
+  if (!reportState(group, output)) return;
   const { coordinator, epoch, targetEpoch, members } = group;
   const address = `${coordinator.host}:${coordinator.port}  (${coordinator.nodeId})`;
   const epochs = isVerbose ? { 'GROUP-EPOCH': epoch ?? absent, 'TARGET-ASSIGNMENT-EPOCH': targetEpoch ?? absent } : {};
@@ -106,7 +106,7 @@ function byName(a: TopicPartition, b: TopicPartition): number {
 }
 
 function showOffsets(group: GroupDescription, rows: readonly OffsetRow[], isVerbose: boolean, output: Output): void {
-  if (!remark(group, output) || rows.length === 0) return;
+  if (!reportState(group, output) || rows.length === 0) return;
   const epoch = (cell: string | number): (string | number)[] => (isVerbose ? [cell] : []);
   const widths = [
     columnWidth([group.group]),

@@ -1,4 +1,4 @@
-import { byTopic } from '../../../client/ask-leaders.ts';
+import { byTopic } from '../../../client/call-leaders.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import type { GroupDescription, GroupMemberDescription } from '../../../client/groups.ts';
 import { absent, columnWidth, tableRow } from './table.ts';

@@ -1,15 +1,15 @@
 /** Computes a group's target offsets for each `--reset-offsets` scenario. */
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
 import { groupOffsets } from '../../../client/groups.ts';
-import type { Place } from '../../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../../client/list-offsets.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { durationMs } from '../../kit/duration.ts';
 import { dateTimeMs } from '../../kit/java-time.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { GroupCommandFailure } from './failure.ts';
 import type { resetScenarios } from './options.ts';
 import { requirePartitions } from './scope.ts';
@@ -30,20 +30,20 @@ const scenarios: Readonly<
 > = {
   'to-offset': (request) => {
     const offset = request.parsed.integer('to-offset')!;
-    return withinLog(
+    return clampToLog(
       request,
       request.partitions.map((each) => ({ ...each, offset })),
     );
   },
-  'to-earliest': ({ client, partitions }) => at(client, partitions, 'earliest'),
-  'to-latest': ({ client, partitions }) => at(client, partitions, 'latest'),
+  'to-earliest': ({ client, partitions }) => offsetsAt(client, partitions, 'earliest'),
+  'to-latest': ({ client, partitions }) => offsetsAt(client, partitions, 'latest'),
   'to-datetime': (request) =>
-    since(
+    offsetsForTime(
       request,
-      orFailure(() => dateTimeMs(request.parsed.value('to-datetime')!)),
+      wrapErrors(() => dateTimeMs(request.parsed.value('to-datetime')!)),
     ),
   'by-duration': (request) => {
-    return since(request, Date.now() - orFailure(() => durationMs(request.parsed.value('by-duration')!)));
+    return offsetsForTime(request, Date.now() - wrapErrors(() => durationMs(request.parsed.value('by-duration')!)));
   },
   'shift-by': async (request) => {
     const by = request.parsed.integer('shift-by')!;
@@ -54,11 +54,11 @@ const scenarios: Readonly<
       const name = partitionName(each);
       throw new OptionError(`Cannot shift offset for partition ${name} since there is no current committed offset`);
     });
-    return withinLog(request, shifted);
+    return clampToLog(request, shifted);
   },
   'to-current': async (request) => {
     const committed = await committedOffsets(request);
-    const latest = await at(
+    const latest = await offsetsAt(
       request.client,
       request.partitions.filter((each) => !committed.has(partitionName(each))),
       'latest',
@@ -80,7 +80,7 @@ export async function planReset(request: ResetRequest): Promise<CommittedOffset[
   throw new OptionError(`Option '[reset-offsets]' requires one of the following scenarios: [${known}]`);
 }
 
-function orFailure(read: () => number): number {
+function wrapErrors(read: () => number): number {
   try {
     return read();
   } catch (error) {
@@ -93,14 +93,21 @@ async function committedOffsets({ client, group }: ResetRequest): Promise<Readon
   return new Map((await groupOffsets(client, group)).map((each) => [partitionName(each), each.offset]));
 }
 
-function at(client: Client, partitions: readonly TopicPartition[], place: Place): Promise<CommittedOffset[]> {
+function offsetsAt(
+  client: Client,
+  partitions: readonly TopicPartition[],
+  place: OffsetSpec,
+): Promise<CommittedOffset[]> {
   return client.admin.offsets(partitions.map(({ topic, partition }) => ({ topic, partition, at: place })));
 }
 
 /** Falls back to the end offset if no record is that recent. */
-async function since({ client, partitions, output }: ResetRequest, timestampMs: number): Promise<CommittedOffset[]> {
-  const found = await at(client, partitions, { timestampMs });
-  const ends = await at(client, partitions, 'latest');
+async function offsetsForTime(
+  { client, partitions, output }: ResetRequest,
+  timestampMs: number,
+): Promise<CommittedOffset[]> {
+  const found = await offsetsAt(client, partitions, { timestampMs });
+  const ends = await offsetsAt(client, partitions, 'latest');
   return found.map((each, index) => {
     if (each.offset >= 0) return each;
     const { topic, partition } = each;
@@ -110,11 +117,14 @@ async function since({ client, partitions, output }: ResetRequest, timestampMs: 
 }
 
 /** Clamps offsets to the range of the log. */
-export async function withinLog(
+export async function clampToLog(
   { client, output }: Pick<ResetRequest, 'client' | 'output'>,
   offsets: readonly CommittedOffset[],
 ): Promise<CommittedOffset[]> {
-  const [starts, ends] = await Promise.all([at(client, offsets, 'earliest'), at(client, offsets, 'latest')]);
+  const [starts, ends] = await Promise.all([
+    offsetsAt(client, offsets, 'earliest'),
+    offsetsAt(client, offsets, 'latest'),
+  ]);
   return offsets.map((each, index) => {
     const limited = Math.min(ends[index]!.offset, Math.max(starts[index]!.offset, each.offset));
     if (limited !== each.offset) {

@@ -6,9 +6,9 @@ import { KafkaError } from '../../../client/errors.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
 import { describeGroup, groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { type GroupPlans, offsetsToCsv, readOffsetsFile } from './offsets-csv.ts';
-import { planReset, withinLog } from './reset-plan.ts';
+import { clampToLog, planReset } from './reset-plan.ts';
 import { partitionsToReset, requirePartitions } from './scope.ts';
 import { columnWidth, tableRow } from './table.ts';
 
@@ -65,7 +65,7 @@ export async function fromPlans(client: Client, plans: GroupPlans, group: string
     return [];
   }
   await requirePartitions(client, plan);
-  return withinLog({ client, output }, plan);
+  return clampToLog({ client, output }, plan);
 }
 
 export function showPlans(plans: GroupPlans, { say }: Output): void {

@@ -3,7 +3,7 @@ import { CommandError } from '../../kit/command-error.ts';
 import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 
-export interface Measure {
+export interface MeasureOptions {
   readonly recordCount: number;
   readonly timeoutMs: number;
   readonly intervalMs: number;
@@ -41,10 +41,10 @@ export const measureOptions: readonly Option[] = [
 ];
 
 /** Also returns the consumer properties. Throws CommandError. */
-export function measureOf(
+export function measureOptionsOf(
   parsed: ParsedOptions,
   say: (line: string) => void,
-): Measure & { readonly properties: Map<string, string> } {
+): MeasureOptions & { readonly properties: Map<string, string> } {
   rejectConflictingOptions(parsed, 'consumer.config', ['command-config']);
   if (parsed.has('messages')) say('Warning: --messages is deprecated. Use --num-records instead.');
   if (parsed.has('consumer.config')) say('Warning: --consumer.config is deprecated. Use --command-config instead.');

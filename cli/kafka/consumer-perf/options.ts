@@ -8,9 +8,9 @@ import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { topicPattern } from '../../kit/name-pattern.ts';
 import { requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
-import { type Measure, measureOf, measureOptions, requireOneOf } from './measure.ts';
+import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 
-export interface ConsumerPerfOptions extends Measure {
+export interface ConsumerPerfOptions extends MeasureOptions {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly reader: ReaderSettings;
@@ -42,7 +42,7 @@ export function parseConsumerPerfOptions(
   requireOneOf(parsed, 'messages', 'num-records');
   requireOneOf(parsed, 'topic', 'include');
   requireOptions(parsed, 'bootstrap-server');
-  const { properties, ...measure } = measureOf(parsed, say);
+  const { properties, ...measure } = measureOptionsOf(parsed, say);
   const fetchSize = parsed.integer('fetch-size');
   if (fetchSize !== undefined) properties.set('max.partition.fetch.bytes', String(fetchSize));
   const topic = parsed.value('topic');

@@ -22,12 +22,12 @@ export class PerfReport {
   private readonly startMs = Date.now();
   private joinedMs: number | null = null;
   private readonly options: ProgressOptions;
-  private readonly say: (line: string) => void;
+  private readonly printLine: (line: string) => void;
   private last = { count: 0, bytes: 0, ms: this.startMs };
 
   constructor(options: ProgressOptions, say: (line: string) => void) {
     this.options = options;
-    this.say = say;
+    this.printLine = say;
   }
 
   /** Called when this member receives its assignment. */
@@ -43,7 +43,7 @@ export class PerfReport {
     if (!isDetailed || nowMs - last.ms < intervalMs) return;
     const joinMs = Math.max(0, Math.min(nowMs, this.joinedMs ?? nowMs) - last.ms);
     const cells = this.cells(this.bytes - last.bytes, this.count - last.count, nowMs - last.ms, joinMs);
-    this.say([dateText(nowMs, dateFormat), 0, ...cells].join(', '));
+    this.printLine([dateText(nowMs, dateFormat), 0, ...cells].join(', '));
     this.last = { count: this.count, bytes: this.bytes, ms: nowMs };
   }
 

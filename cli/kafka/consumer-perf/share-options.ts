@@ -7,9 +7,9 @@ import { clientSettings } from '../../kit/connect.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
-import { type Measure, measureOf, measureOptions, requireOneOf } from './measure.ts';
+import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 
-export interface SharePerfOptions extends Measure {
+export interface SharePerfOptions extends MeasureOptions {
   readonly bootstrap: string;
   readonly connect: ConnectSettings;
   readonly consumer: ShareConsumerSettings;
@@ -40,7 +40,7 @@ export function parseSharePerfOptions(parameters: readonly string[], say: (line:
   const parsed = parseOptionProgram(program, parameters);
   requireOptions(parsed, 'topic', 'bootstrap-server');
   requireOneOf(parsed, 'messages', 'num-records');
-  const { properties, ...measure } = measureOf(parsed, say);
+  const { properties, ...measure } = measureOptionsOf(parsed, say);
   properties.set('fetch.max.bytes', String(parsed.integer('fetch-size') ?? 1024 * 1024));
   const count = parsed.integer('threads') ?? 1;
   if (count < 1 || count > maxConsumers) throw new OptionError(`--threads must be from 1 to ${maxConsumers}`);

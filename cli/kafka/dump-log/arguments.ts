@@ -78,7 +78,7 @@ export async function planDump(parsed: ParsedOptions): Promise<DumpPlan> {
   const maxBytes = parsed.integer('max-bytes') ?? null;
   const decoder = await chooseDecoder(parsed);
   return {
-    files: parsed.value('files')!.split(',').map(normalPath),
+    files: parsed.value('files')!.split(',').map(normalizePath),
     isDeep: decoder !== null || parsed.has('deep-iteration'),
     skipsMetadata: parsed.has('skip-record-metadata'),
     decoder,
@@ -101,6 +101,6 @@ async function chooseDecoder(parsed: ParsedOptions): Promise<RecordDecoder | nul
 }
 
 /** Normalizes a path like Java's File: `a//b/` becomes `a/b`. */
-function normalPath(path: string): string {
+function normalizePath(path: string): string {
   return path.replace(/\/+/g, '/').replace(/(.)\/$/, '$1');
 }

@@ -16,13 +16,13 @@ import { CommandError } from '../../kit/command-error.ts';
 import { messageJson } from '../../kit/message-json.ts';
 import type { RecordFields } from './record-fields.ts';
 
-interface Described {
+interface ControlRecordType {
   readonly label: string;
   readonly shape: MessageShape;
   decode(reader: Reader, version: number): { readonly version: number };
 }
 
-const described: Readonly<Record<number, Described>> = {
+const described: Readonly<Record<number, ControlRecordType>> = {
   [controlRecordType.leaderChange]: {
     label: 'LeaderChange:',
     shape: recordShapes.LeaderChangeMessage,

@@ -31,7 +31,7 @@ export async function dumpOffsetIndex(path: string, options: IndexOptions, outpu
     return [];
   }
   const mismatches: [indexed: number, found: number][] = [];
-  for (let i = 0; i < index.count && !index.isBehindLast(i); i++) {
+  for (let i = 0; i < index.count && !index.isPastLastEntry(i); i++) {
     const offset = index.offsetAt(i);
     const position = index.positionAt(i);
     const found = lastOffsetAt(log, position, options.maxMessageBytes);

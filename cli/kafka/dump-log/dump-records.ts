@@ -10,13 +10,13 @@ import { isIntactStoredBatch, oldBatchLayout, storedCrc } from '#engine/protocol
 import type { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import { openOldRecords, openRecords } from '../../kit/open-records.ts';
+import { openLegacyRecords, openRecords } from '../../kit/open-records.ts';
 import type { StoredBatch } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';
 import { timestampType } from './batch-line.ts';
 import { controlText } from './control-text.ts';
 import type { RecordDecoder } from './decoders.ts';
-import { int64Text, movedInt64Text } from './numbers.ts';
+import { int64SumText, int64Text } from './numbers.ts';
 import type { OffsetGaps } from './offset-gaps.ts';
 import { fieldsOfOldRecord, type RecordFields, textOf } from './record-fields.ts';
 
@@ -35,14 +35,14 @@ export async function dumpRecords(
   output: TextOutput,
 ): Promise<void> {
   try {
-    await (batch.magic < magicV2 ? dumpOld : dumpNew)(batch, bytes, options, gaps, output);
+    await (batch.magic < magicV2 ? dumpLegacyRecords : dumpV2Records)(batch, bytes, options, gaps, output);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
     throw new CommandError(`the batch at position ${batch.position} cannot be read: ${error.message}`);
   }
 }
 
-async function dumpNew(
+async function dumpV2Records(
   batch: StoredBatch,
   bytes: Uint8Array,
   { skipsMetadata, decoder }: RecordOptions,
@@ -55,9 +55,9 @@ async function dumpNew(
   while (cursor.next()) {
     gaps.add(cursor.offset);
     if (!skipsMetadata) {
-      output.text += `| offset: ${movedInt64Text(bytes, 0, cursor.offsetDelta)} ${type}: ${timestampText(bytes, cursor)}`;
+      output.text += `| offset: ${int64SumText(bytes, 0, cursor.offsetDelta)} ${type}: ${timestampText(bytes, cursor)}`;
       output.text += ` keySize: ${size(cursor.keyLength)} valueSize: ${size(cursor.valueLength)}`;
-      output.text += ` sequence: ${sequenceText(bytes, cursor.offsetDelta)} headerKeys: [${headerKeys(cursor)}]`;
+      output.text += ` sequence: ${sequenceOf(bytes, cursor.offsetDelta)} headerKeys: [${headerKeys(cursor)}]`;
       if (isControl) output.text += ` ${controlText(cursor)}`;
     }
     if (decoder !== null && !isControl) output.text += contents(decoder, cursor, skipsMetadata);
@@ -73,10 +73,10 @@ const size = (length: number): number => Math.max(-1, length);
 
 function timestampText(header: Uint8Array, cursor: RecordCursor): string {
   if (batchIsLogAppendTime(header, 0)) return int64Text(header, batchLayout.maxTimestamp);
-  return movedInt64Text(header, batchLayout.baseTimestamp, cursor.timestampDelta);
+  return int64SumText(header, batchLayout.baseTimestamp, cursor.timestampDelta);
 }
 
-function sequenceText(header: Uint8Array, offsetDelta: number): number {
+function sequenceOf(header: Uint8Array, offsetDelta: number): number {
   const base = batchBaseSequence(header, 0);
   return base < 0 ? -1 : (base + offsetDelta) % 0x8000_0000;
 }
@@ -88,7 +88,7 @@ function headerKeys(cursor: RecordCursor): string {
   return keys.join(',');
 }
 
-async function dumpOld(
+async function dumpLegacyRecords(
   batch: StoredBatch,
   bytes: Uint8Array,
   { skipsMetadata, decoder }: RecordOptions,
@@ -97,7 +97,7 @@ async function dumpOld(
 ): Promise<void> {
   const type = timestampType(batch);
   const outerTimestamp = type === 'LogAppendTime' ? int64Text(batch.header, oldBatchLayout.timestamp) : null;
-  for (const record of openOldRecords(bytes)) {
+  for (const record of openLegacyRecords(bytes)) {
     gaps.add(record.offset);
     if (!skipsMetadata) {
       output.text += `| offset: ${record.offset} ${type}: ${outerTimestamp ?? record.timestampMs}`;

@@ -34,7 +34,7 @@ export async function dumpTransactionIndex(path: string, output: TextOutput): Pr
 /** Dumps a `.snapshot`, the producer state at an offset. */
 export async function dumpProducerSnapshot(path: string, output: TextOutput): Promise<string[]> {
   using file = new FileWindow(path);
-  const fault = faultOf(file);
+  const fault = validationError(file);
   if (fault !== null) return [fault];
   const count = readInt32(file.view(6, 4), 0);
   for (let i = 0; i < count; i++) {
@@ -44,7 +44,7 @@ export async function dumpProducerSnapshot(path: string, output: TextOutput): Pr
   return [];
 }
 
-function faultOf(file: FileWindow): string | null {
+function validationError(file: FileWindow): string | null {
   const head = file.view(0, producersAt);
   if (head.length < 2) return 'Snapshot failed schema validation: it has no version';
   const version = readInt16(head, 0);

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { FileWindow } from '../../kit/file-window.ts';
-import { greatestTimestamp } from '../../kit/open-records.ts';
+import { maxRecordTimestamp } from '../../kit/open-records.ts';
 import { loadBatch, type StoredBatch, storedBatches } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';
 import type { IndexOptions } from './dump-offset-index.ts';
@@ -29,7 +29,7 @@ export async function dumpTimeIndex(path: string, options: IndexOptions, output:
   }
   const problems: Problems = { mismatches: [], disorder: [], notFound: [] };
   let previous = -1;
-  for (let i = 0; i < times.count && !times.isBehindLast(i); i++) {
+  for (let i = 0; i < times.count && !times.isPastLastEntry(i); i++) {
     const timestamp = times.timestampAt(i);
     const offset = times.offsetAt(i);
     compare(log, offsets.positionFor(offset), { timestamp, offset, previous }, problems);
@@ -47,13 +47,13 @@ function compare(
   problems: Problems,
 ): void {
   const { timestamp, offset, previous } = entry;
-  const batch = batchUpTo(log, position, offset);
+  const batch = firstBatchReaching(log, position, offset);
   const found = batch === undefined ? -1 : storedLastOffset(batch.header, 0);
   if (batch === undefined || found !== offset) {
     problems.notFound.push(`Indexed offset: ${offset}, found log offset: ${found}`);
     return;
   }
-  const greatest = greatestTimestamp(batch, loadBatch(log, batch));
+  const greatest = maxRecordTimestamp(batch, loadBatch(log, batch));
   if (greatest !== timestamp) {
     problems.mismatches.push(`  Index timestamp: ${timestamp}, log timestamp: ${greatest}`);
   }
@@ -63,7 +63,7 @@ function compare(
 }
 
 /** The first batch that reaches `offset`. */
-function batchUpTo(log: FileWindow, position: number, offset: number): StoredBatch | undefined {
+function firstBatchReaching(log: FileWindow, position: number, offset: number): StoredBatch | undefined {
   for (const batch of storedBatches(log, position)) if (storedLastOffset(batch.header, 0) >= offset) return batch;
   return undefined;
 }

@@ -25,19 +25,19 @@ export function groupMetadataJson(version: number, message: object): string {
   return messageJson(recordShapes.GroupMetadataValue, version, { ...group, members });
 }
 
-const subscription = readable(
+const subscription = lenientDecoder(
   recordShapes.ConsumerProtocolSubscription,
   decodeConsumerProtocolSubscription,
   newestSubscription,
 );
-const assignment = readable(
+const assignment = lenientDecoder(
   recordShapes.ConsumerProtocolAssignment,
   decodeConsumerProtocolAssignment,
   newestAssignment,
 );
 
 /** Clients can write arbitrary bytes here, so undecodable data is left unchanged. */
-function readable(
+function lenientDecoder(
   shape: MessageShape,
   decode: (reader: Reader, version: number) => object,
   newest: number,

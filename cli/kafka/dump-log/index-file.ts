@@ -47,14 +47,14 @@ export class IndexFile implements Disposable {
     let high = this.count;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if (this.isBehindLast(middle) || this.offsetAt(middle) > offset) high = middle;
+      if (this.isPastLastEntry(middle) || this.offsetAt(middle) > offset) high = middle;
       else low = middle + 1;
     }
     return low === 0 ? 0 : this.positionAt(low - 1);
   }
 
   /** Whether this entry is part of the zero padding after the last one. */
-  isBehindLast(index: number): boolean {
+  isPastLastEntry(index: number): boolean {
     return index > 0 && this.offsetAt(index) === this.baseOffset;
   }
 

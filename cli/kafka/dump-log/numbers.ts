@@ -6,7 +6,7 @@ export function int64Text(bytes: Uint8Array, at: number): string {
 }
 
 /** Formats an int64 plus a delta. */
-export function movedInt64Text(bytes: Uint8Array, at: number, delta: number): string {
+export function int64SumText(bytes: Uint8Array, at: number, delta: number): string {
   const sum = readInt64(bytes, at) + delta;
   if (Number.isSafeInteger(sum)) return String(sum);
   return String(BigInt.asIntN(64, readBigInt64(bytes, at) + BigInt(delta)));

@@ -5,21 +5,21 @@ const keptGaps = 1_000_000;
 export class OffsetGaps {
   private readonly pairs: number[] = [];
   private lastOffset = -1;
-  private more = 0;
+  private omittedCount = 0;
 
   add(offset: number): void {
     if (offset !== this.lastOffset + 1) {
       if (this.pairs.length < 2 * keptGaps) this.pairs.push(this.lastOffset, offset);
-      else this.more++;
+      else this.omittedCount++;
     }
     this.lastOffset = offset;
   }
 
   *lines(path: string): Generator<string> {
-    const { pairs, more } = this;
+    const { pairs, omittedCount } = this;
     if (pairs.length === 0) return;
     yield `Non-consecutive offsets in ${path}`;
     for (let i = 0; i < pairs.length; i += 2) yield `  ${pairs[i]} is followed by ${pairs[i + 1]}`;
-    if (more > 0) yield `  and ${more} more`;
+    if (omittedCount > 0) yield `  and ${omittedCount} more`;
   }
 }

@@ -1,4 +1,4 @@
-import type { OldRecord } from '#engine/protocol/records/upgrade-old-batch.ts';
+import type { LegacyRecord } from '#engine/protocol/records/upgrade-legacy-batch.ts';
 
 /** The positions of a record's key and value. RecordCursor has the same fields. */
 export interface RecordFields {
@@ -12,7 +12,7 @@ export interface RecordFields {
   readonly valueLength: number;
 }
 
-export function fieldsOfOldRecord({ bytes, offset, key, value }: OldRecord): RecordFields {
+export function fieldsOfOldRecord({ bytes, offset, key, value }: LegacyRecord): RecordFields {
   const at = (field: Uint8Array | null): number => (field === null ? 0 : field.byteOffset - bytes.byteOffset);
   return {
     bytes,

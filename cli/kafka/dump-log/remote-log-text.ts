@@ -26,7 +26,7 @@ export const remoteLogTexts: Readonly<Record<number, (record: never) => string>>
     `eventTimestampMs=${record.eventTimestampMs}, ${details(record)}}`,
   1: (record: RemoteLogSegmentMetadataUpdateRecord) =>
     `RemoteLogSegmentMetadataUpdate{remoteLogSegmentId=${segment(record.remoteLogSegmentId)}, ` +
-    `customMetadata=${custom(record.customMetadata)}, state=${nameOf(segmentStates, record.remoteLogSegmentState)}, ` +
+    `customMetadata=${customMetadataText(record.customMetadata)}, state=${nameOf(segmentStates, record.remoteLogSegmentState)}, ` +
     `eventTimestampMs=${record.eventTimestampMs}, brokerId=${record.brokerId}}`,
   2: (record: RemotePartitionDeleteMetadataRecord) =>
     `RemotePartitionDeleteMetadata{topicPartition=${partition(record.topicIdPartition)}, ` +
@@ -51,7 +51,7 @@ function details(record: Details): string {
   const sorted = [...epochs].sort(([a], [b]) => a - b).map(([epoch, offset]) => `${epoch}=${offset}`);
   return (
     `segmentLeaderEpochs={${sorted.join(', ')}}, segmentSizeInBytes=${record.segmentSizeInBytes}, ` +
-    `customMetadata=${custom(record.customMetadata)}, state=${nameOf(segmentStates, record.remoteLogSegmentState)}, ` +
+    `customMetadata=${customMetadataText(record.customMetadata)}, state=${nameOf(segmentStates, record.remoteLogSegmentState)}, ` +
     `txnIdxEmpty=${record.txnIndexEmpty}`
   );
 }
@@ -65,7 +65,7 @@ function partition({ id, name, partition: number }: Partition): string {
 }
 
 /** Custom metadata is opaque to everything but the plugin that wrote it. */
-function custom(metadata: Uint8Array | null): string {
+function customMetadataText(metadata: Uint8Array | null): string {
   return metadata === null ? 'Optional.empty' : `Optional[CustomMetadata{${metadata.length} bytes}]`;
 }
 

@@ -51,7 +51,7 @@ const program: OptionProgram = {
 const positional = ['bootstrap-server', 'topic', 'num-records', 'producer-acks', 'record-size', 'command-config'];
 const required = positional.slice(0, 5);
 
-function withNames(parameters: readonly string[], say: (line: string) => void): readonly string[] {
+function toNamedArguments(parameters: readonly string[], say: (line: string) => void): readonly string[] {
   const isNamed = parameters.some((word) => word.startsWith('--'));
   if (isNamed || parameters.length === 0) return parameters;
   if (parameters.length < 5 || parameters.length > 6) {
@@ -67,7 +67,7 @@ function withNames(parameters: readonly string[], say: (line: string) => void): 
 
 /** Throws CommandError and TextRequested. */
 export function parseLatencyOptions(parameters: readonly string[], say: (line: string) => void): LatencyOptions {
-  const parsed = parseOptionProgram(program, withNames(parameters, say));
+  const parsed = parseOptionProgram(program, toNamedArguments(parameters, say));
   requireOptions(parsed, ...required);
   const acks = parsed.value('producer-acks')!;
   if (acks !== 'all' && acks !== '1') {

@@ -63,8 +63,8 @@ export async function updateFeatures(
     if (error !== null) failureCount++;
     say(
       error === null
-        ? success(change, name, level, flags.isDryRun)
-        : failure(change, name, level, flags.isDryRun, error),
+        ? successText(change, name, level, flags.isDryRun)
+        : failureText(change, name, level, flags.isDryRun, error),
     );
   }
   if (failureCount > 0) throw new CommandError(`${failureCount} out of ${levels.size} operation(s) failed.`);
@@ -77,12 +77,12 @@ function errorOf({ errorCode, errorMessage: text, results }: UpdateFeaturesRespo
   return code === 0 ? null : (said ?? errorMessage(code));
 }
 
-function success(change: Change, name: string, level: number, isDryRun: boolean): string {
+function successText(change: Change, name: string, level: number, isDryRun: boolean): string {
   const done = change === 'disable' ? 'disabled' : `${change}d to ${level}`;
   return `${name} ${isDryRun ? 'can be' : 'was'} ${done}.`;
 }
 
-function failure(change: Change, name: string, level: number, isDryRun: boolean, why: string): string {
+function failureText(change: Change, name: string, level: number, isDryRun: boolean, why: string): string {
   const wanted = change === 'disable' ? `disable ${name}` : `${change} ${name} to ${level}`;
   return `${isDryRun ? 'Can' : 'Could'} not ${wanted}. ${why}`;
 }

@@ -1,6 +1,6 @@
 import { type MetadataDirectory, type MetadataNode, sortedNames } from './metadata-node.ts';
 
-export interface Found {
+export interface GlobMatch {
   readonly node: MetadataNode;
   /** The path components from the root. */
   readonly path: readonly string[];
@@ -10,7 +10,7 @@ export interface Found {
  * The nodes that match `path`, relative to `from`. Components may contain `*`, `?` and groups such as `{a,b}`, which a
  * backslash escapes.
  */
-export function* find(root: MetadataDirectory, from: readonly string[], path: string): Generator<Found> {
+export function* find(root: MetadataDirectory, from: readonly string[], path: string): Generator<GlobMatch> {
   const parts: Part[] = path.startsWith('/') ? [] : from.map((name) => [name]);
   for (const part of path.split('/')) {
     if (part === '..') parts.pop();
@@ -22,7 +22,7 @@ export function* find(root: MetadataDirectory, from: readonly string[], path: st
 /** A pattern, or candidate names of which the first existing one is used. */
 type Part = RegExp | readonly string[];
 
-function* findIn(node: MetadataNode, [part, ...rest]: readonly Part[], path: readonly string[]): Generator<Found> {
+function* findIn(node: MetadataNode, [part, ...rest]: readonly Part[], path: readonly string[]): Generator<GlobMatch> {
   if (part === undefined) {
     yield { node, path };
     return;

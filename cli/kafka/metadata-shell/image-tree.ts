@@ -12,10 +12,10 @@ import type { UserScramCredentialRecord } from '#engine/protocol/generated/user-
 import { doubleText } from '../../kit/double-text.ts';
 import { aclText, credentialText, entityText, scramMechanisms, tokenText } from './access-text.ts';
 import { directory, directoryOf, file, type MetadataDirectory, numberedDirectory } from './metadata-node.ts';
-import type { ReadMetadata } from './read-metadata.ts';
+import type { LoadedMetadata } from './read-metadata.ts';
 import { brokerText, controllerText, partitionText } from './registration-text.ts';
 
-export function imageTree(metadata: ReadMetadata): MetadataDirectory {
+export function imageTree(metadata: LoadedMetadata): MetadataDirectory {
   const { state } = metadata;
   return directory({
     provenance: () => file(provenanceText(metadata)),
@@ -53,7 +53,7 @@ export function retained<T>(state: ImageState, apiKey: number, nameOf: (message:
 }
 
 /** Trailing zeros in the fractional seconds are omitted. */
-function provenanceText({ offset, epoch, timestampMs }: ReadMetadata): string {
+function provenanceText({ offset, epoch, timestampMs }: LoadedMetadata): string {
   const time = new Date(timestampMs).toISOString().replace(/\.?0*Z$/, 'Z');
   return `offset ${offset}, epoch ${epoch}, time ${time}[UTC]`;
 }

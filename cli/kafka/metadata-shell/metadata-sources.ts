@@ -12,7 +12,7 @@ export interface MetadataSource {
 const metadataDirectory = '__cluster_metadata-0';
 const snapshotName = /^(\d{20})-\d{10}\.checkpoint$/;
 
-interface Stored {
+interface StoredFile {
   readonly path: string;
   /** A segment's base offset, or a snapshot's exclusive end offset. */
   readonly offset: number;
@@ -26,26 +26,26 @@ export function metadataSources(path: string): readonly MetadataSource[] {
   if (!existsSync(path)) throw new CommandError(`${path}: No such file or directory`);
   if (statSync(path).isDirectory()) {
     const inside = join(path, metadataDirectory);
-    const found = upTo(existsSync(inside) ? inside : path, Number.POSITIVE_INFINITY);
+    const found = sourcesUpTo(existsSync(inside) ? inside : path, Number.POSITIVE_INFINITY);
     if (found.length === 0) throw new CommandError(`${path}: this directory has no metadata log`);
     return found;
   }
   const name = parseOffsetFileName(basename(path));
   const isLater = name !== null && name.suffix === fileSuffix.log && name.offset > 0;
-  const before = isLater ? upTo(dirname(path), name.offset) : [];
+  const before = isLater ? sourcesUpTo(dirname(path), name.offset) : [];
   return before.length > 0 ? before : [{ path, fromOffset: 0 }];
 }
 
 /** The newest snapshot, and the segments after it up to the one that begins at `lastOffset`. */
-function upTo(directory: string, lastOffset: number): MetadataSource[] {
+function sourcesUpTo(directory: string, lastOffset: number): MetadataSource[] {
   const names = readdirSync(directory).sort();
-  const segments = names.flatMap((name): Stored[] => {
+  const segments = names.flatMap((name): StoredFile[] => {
     const parsed = parseOffsetFileName(name);
     return parsed?.suffix === fileSuffix.log ? [{ path: join(directory, name), offset: parsed.offset }] : [];
   });
   const end = segments.find(({ offset }) => offset > lastOffset)?.offset ?? Number.POSITIVE_INFINITY;
   const snapshot = names
-    .flatMap((name): Stored[] => {
+    .flatMap((name): StoredFile[] => {
       const match = snapshotName.exec(name);
       return match === null ? [] : [{ path: join(directory, name), offset: Number(match[1]) }];
     })

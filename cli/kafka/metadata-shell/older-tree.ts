@@ -24,11 +24,11 @@ import {
   type MetadataNode,
   numberedDirectory,
 } from './metadata-node.ts';
-import type { ReadMetadata } from './read-metadata.ts';
+import type { LoadedMetadata } from './read-metadata.ts';
 
 const defaultName = '<default>';
 
-export function olderPaths(metadata: ReadMetadata): Readonly<Record<string, () => MetadataNode>> {
+export function legacyPaths(metadata: LoadedMetadata): Readonly<Record<string, () => MetadataNode>> {
   const { state, leader, offset } = metadata;
   return {
     topics: () => directoryOf(state.topicIds.committed, (id) => topic(state, id)),

@@ -20,7 +20,7 @@ import { openRecords } from '../../kit/open-records.ts';
 import { loadBatch, type StoredBatch, storedBatches } from '../../kit/stored-batches.ts';
 import type { MetadataSource } from './metadata-sources.ts';
 
-export interface ReadMetadata {
+export interface LoadedMetadata {
   readonly state: ImageState;
   /** The position of the last batch. All three fields are -1 if there is none. */
   readonly offset: number;
@@ -35,23 +35,23 @@ export interface ReadMetadata {
 const maxProblems = 20;
 
 /** Replays the files in order. Throws CommandError. */
-export async function readMetadata(sources: readonly MetadataSource[]): Promise<ReadMetadata> {
-  const reading = new MetadataReading(await loadMetadataRecordCodec());
+export async function readMetadata(sources: readonly MetadataSource[]): Promise<LoadedMetadata> {
+  const reading = new MetadataLoader(await loadMetadataRecordCodec());
   for (const source of sources) reading.read(source);
   return reading;
 }
 
-class MetadataReading implements ReadMetadata {
+class MetadataLoader implements LoadedMetadata {
   readonly state = new ImageState();
   offset = -1;
   epoch = -1;
   timestampMs = -1;
-  leader: ReadMetadata['leader'] = null;
+  leader: LoadedMetadata['leader'] = null;
   readonly problems: string[] = [];
   private readonly codec: MetadataRecordCodec;
   private readonly reader = new Reader(new Uint8Array(0));
   /** Copies of the open transaction's records, which are applied only when it ends (KIP-868). */
-  private open: { readonly bytes: Uint8Array; readonly offset: number }[] | null = null;
+  private openTransaction: { readonly bytes: Uint8Array; readonly offset: number }[] | null = null;
 
   constructor(codec: MetadataRecordCodec) {
     this.codec = codec;
@@ -110,8 +110,8 @@ class MetadataReading implements ReadMetadata {
     try {
       const record = this.codec.decode(this.reader.reset(bytes, start, end));
       if (this.handleTransactional(record)) return;
-      if (this.open === null) replayRecord(this.state, record);
-      else this.open.push({ bytes: bytes.slice(start, end), offset });
+      if (this.openTransaction === null) replayRecord(this.state, record);
+      else this.openTransaction.push({ bytes: bytes.slice(start, end), offset });
     } catch (error) {
       if (!(error instanceof ProtocolError || error instanceof InvariantError)) throw error;
       this.report(`the record at offset ${offset} is skipped: ${error.message}`);
@@ -119,17 +119,17 @@ class MetadataReading implements ReadMetadata {
   }
 
   private handleTransactional({ apiKey }: MetadataRecord): boolean {
-    const { open } = this;
+    const { openTransaction } = this;
     switch (apiKey) {
       case recordKey.beginTransaction:
-        this.open = [];
+        this.openTransaction = [];
         return true;
       case recordKey.endTransaction:
-        this.open = null;
-        for (const { bytes, offset } of open ?? []) this.replayBytes(bytes, 0, bytes.length, offset);
+        this.openTransaction = null;
+        for (const { bytes, offset } of openTransaction ?? []) this.replayBytes(bytes, 0, bytes.length, offset);
         return true;
       case recordKey.abortTransaction:
-        this.open = null;
+        this.openTransaction = null;
         return true;
       default:
         return false;

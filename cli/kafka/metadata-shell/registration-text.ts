@@ -8,7 +8,7 @@ const unbounded = 0x7fff;
 export function brokerText(broker: BrokerState): string {
   return (
     `BrokerRegistration(id=${broker.id}, epoch=${broker.epoch}, incarnationId=${broker.incarnationId}, ` +
-    `${serving(broker)}, rack=${broker.rack === null ? 'Optional.empty' : `Optional[${broker.rack}]`}, ` +
+    `${endpointsAndFeaturesText(broker)}, rack=${broker.rack === null ? 'Optional.empty' : `Optional[${broker.rack}]`}, ` +
     `fenced=${broker.fenced}, inControlledShutdown=${broker.inControlledShutdown}, isMigratingZkBroker=false, ` +
     `directories=${list(broker.logDirs)}, ` +
     `cordonedDirectories=${broker.cordonedLogDirs === null ? 'null' : list(broker.cordonedLogDirs)})`
@@ -18,7 +18,7 @@ export function brokerText(broker: BrokerState): string {
 export function controllerText(controller: ControllerState): string {
   return (
     `ControllerRegistration(id=${controller.id}, incarnationId=${controller.incarnationId}, ` +
-    `zkMigrationReady=${controller.zkMigrationReady}, ${serving(controller)})`
+    `zkMigrationReady=${controller.zkMigrationReady}, ${endpointsAndFeaturesText(controller)})`
   );
 }
 
@@ -34,7 +34,7 @@ export function partitionText(partition: PartitionState): string {
   );
 }
 
-function serving({ endpoints, features }: Pick<BrokerState, 'endpoints' | 'features'>): string {
+function endpointsAndFeaturesText({ endpoints, features }: Pick<BrokerState, 'endpoints' | 'features'>): string {
   return `listeners=${list(byName(endpoints).map(endpointText))}, supportedFeatures={${byName(features).map(rangeText).join(', ')}}`;
 }
 

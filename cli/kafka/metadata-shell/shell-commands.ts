@@ -1,6 +1,6 @@
 /** The shell's commands. Each returns its output lines, which include errors, as in Apache Kafka's shell. */
 import { columns } from './columns.ts';
-import { type Found, find } from './glob.ts';
+import { find, type GlobMatch } from './glob.ts';
 import { type MetadataDirectory, type MetadataNode, sortedNames } from './metadata-node.ts';
 
 /** State shared by the commands of a shell session. */
@@ -97,7 +97,7 @@ export function runShellCommand(session: ShellSession, line: readonly string[]):
 }
 
 /** Yields the nodes that match a path, or null if there are none. */
-function* found({ root, directory }: ShellSession, path: string): Generator<Found | null> {
+function* findMatches({ root, directory }: ShellSession, path: string): Generator<GlobMatch | null> {
   let isFound = false;
   for (const each of find(root, directory, path)) {
     isFound = true;
@@ -114,7 +114,7 @@ function paths(words: readonly string[]): readonly string[] {
 
 function* cat(session: ShellSession, targets: readonly string[]): Generator<string> {
   for (const target of targets) {
-    for (const each of found(session, target)) {
+    for (const each of findMatches(session, target)) {
       if (each === null) yield `cat: ${target}: No such file or directory.`;
       else if (each.node.isDirectory) yield `cat: ${target}: Is a directory`;
       else yield each.node.text;
@@ -123,7 +123,7 @@ function* cat(session: ShellSession, targets: readonly string[]): Generator<stri
 }
 
 function* changeDirectory(session: ShellSession, [target = '/']: readonly string[]): Generator<string> {
-  for (const each of found(session, target)) {
+  for (const each of findMatches(session, target)) {
     if (each === null) yield `cd: ${target}: no such directory.`;
     else if (!each.node.isDirectory) yield `cd: ${target}: not a directory.`;
     else session.directory = each.path;
@@ -132,24 +132,25 @@ function* changeDirectory(session: ShellSession, [target = '/']: readonly string
 
 function* findAll(session: ShellSession, words: readonly string[]): Generator<string> {
   for (const path of paths(words)) {
-    for (const each of found(session, path)) {
+    for (const each of findMatches(session, path)) {
       if (each === null) yield `find: ${path}: no such file or directory.`;
-      else yield* below(path, each.node);
+      else yield* walkPaths(path, each.node);
     }
   }
 }
 
-function* below(path: string, node: MetadataNode): Generator<string> {
+function* walkPaths(path: string, node: MetadataNode): Generator<string> {
   yield path;
   if (!node.isDirectory) return;
-  for (const name of sortedNames(node)) yield* below(path === '/' ? `/${name}` : `${path}/${name}`, node.child(name)!);
+  for (const name of sortedNames(node))
+    yield* walkPaths(path === '/' ? `/${name}` : `${path}/${name}`, node.child(name)!);
 }
 
 function* list(session: ShellSession, words: readonly string[]): Generator<string> {
   const files: string[] = [];
   const directories: { readonly name: string; readonly node: MetadataDirectory }[] = [];
   for (const path of paths(words)) {
-    for (const each of found(session, path)) {
+    for (const each of findMatches(session, path)) {
       const name = each?.path.at(-1) ?? '/';
       if (each === null) yield `ls: ${path}: no such file or directory.`;
       else if (each.node.isDirectory) directories.push({ name, node: each.node });
@@ -169,7 +170,7 @@ function* list(session: ShellSession, words: readonly string[]): Generator<strin
 
 function* tree(session: ShellSession, targets: readonly string[]): Generator<string> {
   for (const target of targets) {
-    for (const each of found(session, target)) {
+    for (const each of findMatches(session, target)) {
       if (each === null) yield `tree: ${target}: No such file or directory.`;
       else yield* branches(each.node, '');
     }

@@ -8,9 +8,9 @@ import { UsageError } from '../../kit/command-error.ts';
 import { clientSettings } from '../../kit/connect.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 import {
+  type BytesGenerator,
   keys,
   monotonicPayloads,
-  type PartOfRecord,
   payloadsOfFile,
   randomNumbers,
   randomPayloads,
@@ -27,8 +27,8 @@ export interface PerfOptions {
   readonly warmupCount: number;
   readonly intervalMs: number;
   readonly showsMetrics: boolean;
-  readonly payload: PartOfRecord;
-  readonly key: PartOfRecord;
+  readonly payload: BytesGenerator;
+  readonly key: BytesGenerator;
 }
 
 /** Enough to keep brokers busy. A larger buffer would only add queueing latency. */
@@ -87,7 +87,7 @@ const command: Subcommand = {
   exclusive: [{ names: ['record-size', 'payload-file', 'payload-monotonic'], required: true }],
 };
 
-function refuse(why: string): UsageError {
+function usageError(why: string): UsageError {
   return new UsageError(
     `usage: ${programName} [-h] --topic TOPIC --num-records COUNT --throughput RATE ...`,
     `${programName}: error: ${why}`,
@@ -98,14 +98,14 @@ function integer(given: Arguments, name: string): number | undefined {
   const text = given.value(name);
   if (text === undefined) return undefined;
   if (/^[+-]?\d{1,15}$/.test(text)) return Number(text);
-  throw refuse(`argument --${name}: could not convert '${text}' to a whole number`);
+  throw usageError(`argument --${name}: could not convert '${text}' to a whole number`);
 }
 
 /** Throws UsageError if the value is given but not positive. */
 function positive(given: Arguments, name: string): number | undefined {
   const value = integer(given, name);
   if (value === undefined || value > 0) return value;
-  throw refuse(`--${name} should be greater than zero.`);
+  throw usageError(`--${name} should be greater than zero.`);
 }
 
 /** Throws CommandError and TextRequested. */
@@ -114,17 +114,17 @@ export function parsePerfOptions(parameters: readonly string[], say: (line: stri
   const recordCount = positive(given, 'num-records')!;
   const warmupCount = Math.max(0, integer(given, 'warmup-records') ?? 0);
   if (warmupCount >= recordCount) {
-    throw refuse(
+    throw usageError(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
   }
   positive(given, 'record-size');
   const settings = producerProperties(given, say);
   if (given.has('transactional-id') || given.has('transaction-duration-ms')) {
-    throw refuse('--transactional-id and --transaction-duration-ms: this command does not support transactions');
+    throw usageError('--transactional-id and --transaction-duration-ms: this command does not support transactions');
   }
   const throughput = integer(given, 'throughput')!;
-  if (throughput === 0) throw refuse('--throughput 0 would send nothing; -1 stands for no limit.');
+  if (throughput === 0) throw usageError('--throughput 0 would send nothing; -1 stands for no limit.');
   const intervalMs = positive(given, 'reporting-interval') ?? 5000;
   const key = keysOf(given);
   return {
@@ -145,7 +145,7 @@ export function parsePerfOptions(parameters: readonly string[], say: (line: stri
 function producerProperties(given: Arguments, say: (line: string) => void): Map<string, string> {
   const places = ['bootstrap-server', 'command-property', 'producer-props', 'producer.config', 'command-config'];
   if (!places.some((name) => given.has(name))) {
-    throw refuse(
+    throw usageError(
       'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
     );
   }
@@ -153,20 +153,20 @@ function producerProperties(given: Arguments, say: (line: string) => void): Map<
     ['command-property', 'producer-props'],
     ['command-config', 'producer.config'],
   ] as const) {
-    if (given.has(now) && given.has(old)) throw refuse(`--${now} and --${old} cannot be specified together.`);
+    if (given.has(now) && given.has(old)) throw usageError(`--${now} and --${old} cannot be specified together.`);
     if (!given.has(old)) continue;
     say(`Option --${old} has been deprecated and will be removed in a future version. Use --${now} instead.`);
   }
   const words = [...given.values('producer-props'), ...given.values('command-property')];
   const invalid = words.find((word) => !/^[^=]+=/.test(word));
-  if (invalid !== undefined) throw refuse(`Invalid property: ${invalid}`);
+  if (invalid !== undefined) throw usageError(`Invalid property: ${invalid}`);
   const settings = fileAndValues(given.value('command-config') ?? given.value('producer.config'), words);
   const bootstrap = given.value('bootstrap-server');
   if (bootstrap !== undefined) settings.set('bootstrap.servers', bootstrap);
   return settings;
 }
 
-function payloadsOf(given: Arguments, recordCount: number, say: (line: string) => void): PartOfRecord {
+function payloadsOf(given: Arguments, recordCount: number, say: (line: string) => void): BytesGenerator {
   const random = randomNumbers(integer(given, 'random-seed') ?? 0);
   const file = given.value('payload-file');
   if (file !== undefined) {
@@ -178,19 +178,19 @@ function payloadsOf(given: Arguments, recordCount: number, say: (line: string) =
     : randomPayloads(integer(given, 'record-size')!, recordCount, random);
 }
 
-function keysOf(given: Arguments): PartOfRecord {
+function keysOf(given: Arguments): BytesGenerator {
   const range = positive(given, 'record-key-range');
   const distribution = given.value('key-distribution') ?? 'none';
   if (!['none', 'range', 'random'].includes(distribution)) {
-    throw refuse(
+    throw usageError(
       `argument --key-distribution: invalid choice: '${distribution}' (choose from 'none', 'range', 'random')`,
     );
   }
   if (distribution !== 'none' && range === undefined) {
-    throw refuse("--record-key-range is required when --key-distribution is 'range' or 'random'.");
+    throw usageError("--record-key-range is required when --key-distribution is 'range' or 'random'.");
   }
   if (distribution === 'none' && range !== undefined) {
-    throw refuse("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+    throw usageError("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
   }
   return keys(distribution, range ?? 1, randomNumbers((integer(given, 'random-seed') ?? 0) + 1));
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { CommandError } from '../../kit/command-error.ts';
 
 /** Returns the key or value of the record with this index. */
-export type PartOfRecord = (index: number) => Uint8Array | null;
+export type BytesGenerator = (index: number) => Uint8Array | null;
 
 const letterA = 65;
 const letters = 26;
@@ -21,7 +21,7 @@ export function randomNumbers(seed: number): () => number {
   };
 }
 
-export function randomPayloads(sizeBytes: number, count: number, random: () => number): PartOfRecord {
+export function randomPayloads(sizeBytes: number, count: number, random: () => number): BytesGenerator {
   const pool = new Uint8Array(sizeBytes + Math.min(poolBytes, sizeBytes * count));
   for (let at = 0; at < pool.length; at++) pool[at] = letterA + (random() % letters);
   const starts = pool.length - sizeBytes + 1;
@@ -37,7 +37,7 @@ export function payloadsOfFile(
   delimiter: string,
   random: () => number,
   say: (line: string) => void,
-): PartOfRecord {
+): BytesGenerator {
   say(`Reading payloads from: ${path}`);
   let text = '';
   try {
@@ -54,9 +54,9 @@ export function payloadsOfFile(
   return () => bytes[random() % bytes.length]!;
 }
 
-export const monotonicPayloads: PartOfRecord = (index) => Buffer.from(String(index));
+export const monotonicPayloads: BytesGenerator = (index) => Buffer.from(String(index));
 
-export function keys(distribution: string, range: number, random: () => number): PartOfRecord {
+export function keys(distribution: string, range: number, random: () => number): BytesGenerator {
   if (distribution === 'none') return () => null;
   const isRandom = distribution === 'random';
   return (index) => Buffer.from(String(isRandom ? random() % range : index % range));

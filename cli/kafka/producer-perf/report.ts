@@ -52,7 +52,7 @@ class Total {
 }
 
 export class Report {
-  private readonly say: (line: string) => void;
+  private readonly printLine: (line: string) => void;
   private readonly intervalMs: number;
   /** Records that are sent before the steady state begins. */
   private readonly warmupCount: number;
@@ -61,7 +61,7 @@ export class Report {
   private window: Window;
 
   constructor(intervalMs: number, warmupCount: number, nowMs: number, say: (line: string) => void) {
-    this.say = say;
+    this.printLine = say;
     this.intervalMs = intervalMs;
     this.warmupCount = warmupCount;
     this.total = new Total('', nowMs);
@@ -84,16 +84,16 @@ export class Report {
     this.steady?.add(latencyMs, bytes);
     if (this.steady === null && this.warmupCount > 0 && this.count >= this.warmupCount) {
       this.steady = new Total(' steady state', nowMs);
-      if (nowMs - this.total.startMs >= this.intervalMs) this.say('In steady state.');
+      if (nowMs - this.total.startMs >= this.intervalMs) this.printLine('In steady state.');
     }
     if (nowMs - window.startMs >= this.intervalMs) {
-      this.say(window.line(nowMs));
+      this.printLine(window.line(nowMs));
       this.window = new Window(nowMs);
     }
   }
 
   end(nowMs: number): void {
-    this.say(this.total.line(nowMs));
-    if (this.steady !== null) this.say(this.steady.line(nowMs));
+    this.printLine(this.total.line(nowMs));
+    if (this.steady !== null) this.printLine(this.steady.line(nowMs));
   }
 }

@@ -1,11 +1,11 @@
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { type DescribedTopic, describeTopics } from '../../../client/describe-topics.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { findDirectories, replicasOf } from './directories.ts';
-import { anyDirectory, type PlacedPartition } from './plan.ts';
+import { anyDirectory, type PartitionAssignment } from './plan.ts';
 
 export type DescribedTopics = ReadonlyMap<string, DescribedTopic>;
 
@@ -25,7 +25,10 @@ export function replicasIn(
 }
 
 /** Returns the partitions' current assignments, in input order. Throws KafkaError if one does not exist. */
-export async function findPlaces(client: Client, partitions: readonly TopicPartition[]): Promise<PlacedPartition[]> {
+export async function currentAssignments(
+  client: Client,
+  partitions: readonly TopicPartition[],
+): Promise<PartitionAssignment[]> {
   const topics = await findTopics(
     client,
     partitions.map(({ topic }) => topic),
@@ -50,8 +53,8 @@ export function requireTopic(topics: DescribedTopics, name: string): DescribedTo
 /** Throws KafkaError. */
 export async function withDirectories(
   client: Client,
-  partitions: readonly Omit<PlacedPartition, 'directories'>[],
-): Promise<PlacedPartition[]> {
+  partitions: readonly Omit<PartitionAssignment, 'directories'>[],
+): Promise<PartitionAssignment[]> {
   const found = (await findDirectories(client, replicasOf(partitions))).values();
   return partitions.map((placed) => {
     return { ...placed, directories: placed.replicas.map(() => found.next().value?.current ?? anyDirectory) };

@@ -2,12 +2,12 @@
 
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import { anyDirectory, type PlacedPartition } from './plan.ts';
+import { anyDirectory, type PartitionAssignment } from './plan.ts';
 
 export interface Replica extends TopicPartition {
   readonly broker: number;
@@ -38,7 +38,7 @@ export function replicasOf(
 }
 
 /** The log directory moves in a plan. */
-export function directoryMoves(plan: readonly PlacedPartition[]): DirectoryMove[] {
+export function directoryMoves(plan: readonly PartitionAssignment[]): DirectoryMove[] {
   return plan.flatMap(({ directories, ...placed }) =>
     replicasOf([placed]).flatMap((replica, index) => {
       const directory = directories[index]!;

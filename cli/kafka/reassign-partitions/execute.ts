@@ -1,14 +1,14 @@
 /** Starts the reassignments in a plan. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { alterReassignments, listReassignments } from '../../../client/reassignments.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import { findPlaces } from './current-places.ts';
+import { currentAssignments } from './current-places.ts';
 import { type DirectoryMove, directoryMoves, moveDirectories, replicaName } from './directories.ts';
 import { PlainError } from './plain-error.ts';
-import { type PlacedPartition, planText } from './plan.ts';
+import { type PartitionAssignment, planText } from './plan.ts';
 import { throttleDirectories, throttleMoves } from './throttles.ts';
 
 /** How long moves between log directories may take to begin. */
@@ -19,7 +19,7 @@ const pauseMs = 100;
 /** Throws CommandError or KafkaError. */
 export async function execute(
   client: Client,
-  plan: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
   options: ParsedOptions,
   say: (line: string) => void,
 ): Promise<void> {
@@ -32,7 +32,7 @@ export async function execute(
   const up = await client.admin.nodes();
   const unknown = plan.flatMap(({ replicas }) => replicas).find((id) => !up.includes(id));
   if (unknown !== undefined) throw new CommandError(`Unknown broker id ${unknown}`);
-  const current = await findPlaces(client, plan);
+  const current = await currentAssignments(client, plan);
   say(`Current partition replica assignment\n\n${planText(current)}\n`);
   say('Save this to use as the --reassignment-json-file option during rollback');
   const rate = options.integer('throttle') ?? -1;

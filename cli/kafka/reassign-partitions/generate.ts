@@ -5,7 +5,7 @@ import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from '../../../client/client.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import { repeated } from '../../kit/repeated.ts';
+import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import { findTopics, requireTopic, withDirectories } from './current-places.ts';
 import { anyDirectory, planText } from './plan.ts';
 
@@ -41,7 +41,7 @@ function parseBrokers(text: string): number[] {
     if (!/^[+-]?\d{1,9}$/.test(id)) throw new CommandError(`For input string: "${id}"`);
     return Number(id);
   });
-  const twice = repeated(ids);
+  const twice = duplicatesOf(ids);
   if (twice.length === 0) return ids;
   throw new CommandError(`Broker list contains duplicate entries: [${twice.join(', ')}]`);
 }

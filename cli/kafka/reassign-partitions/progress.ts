@@ -1,8 +1,8 @@
 /** Verifies and cancels a plan's reassignments. */
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { alterReassignments, listReassignments } from '../../../client/reassignments.ts';
-import type { Say } from '../../kit/say.ts';
+import type { PrintLine } from '../../kit/print-line.ts';
 import { findTopics, replicasIn } from './current-places.ts';
 import {
   type DirectoryMove,
@@ -13,15 +13,15 @@ import {
 } from './directories.ts';
 import { beginMoves } from './execute.ts';
 import { PlainError } from './plain-error.ts';
-import type { PlacedPartition } from './plan.ts';
-import { endThrottles } from './throttles.ts';
+import type { PartitionAssignment } from './plan.ts';
+import { clearThrottles } from './throttles.ts';
 
 /** Throws KafkaError. */
 export async function verify(
   client: Client,
-  plan: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
   preservesThrottles: boolean,
-  say: Say,
+  say: PrintLine,
 ): Promise<void> {
   const ongoing = await listReassignments(client);
   const topics = await findTopics(
@@ -41,7 +41,7 @@ export async function verify(
   say(moves.map((move, index) => moveState(move, found[index]!)).join('\n'));
   // Other moves may need the throttles too.
   const isDone = ongoing.size === 0 && found.every(({ current, future }) => current !== null && future === null);
-  if (isDone && !preservesThrottles) await endThrottles(client, plan, say);
+  if (isDone && !preservesThrottles) await clearThrottles(client, plan, say);
 }
 
 function moveState(move: DirectoryMove, { current, future }: FoundDirectories): string {
@@ -60,11 +60,11 @@ function moveState(move: DirectoryMove, { current, future }: FoundDirectories): 
 /** Throws CommandError or KafkaError. */
 export async function cancel(
   client: Client,
-  plan: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
   { preservesThrottles, timeoutMs }: { readonly preservesThrottles: boolean; readonly timeoutMs: number },
   write: (text: string) => void,
 ): Promise<void> {
-  const say: Say = (line) => write(`${line}\n`);
+  const say: PrintLine = (line) => write(`${line}\n`);
   const ongoing = await listReassignments(client);
   const moving = plan.filter((each) => ongoing.has(partitionName(each)));
   if (moving.length === 0) say('None of the specified partition reassignments are active.');
@@ -91,5 +91,5 @@ export async function cancel(
   // Apache Kafka's command prints no newline here.
   if (back.length === 0) write('None of the specified partition moves are active.');
   await beginMoves(client, back, timeoutMs, say);
-  if (!preservesThrottles) await endThrottles(client, plan, say);
+  if (!preservesThrottles) await clearThrottles(client, plan, say);
 }

@@ -1,13 +1,13 @@
 /** Reassignment throttles (KIP-73, KIP-113): rates in broker configs, and throttled replicas in topic configs. */
 import { alterConfigs } from '../../../client/alter-configs.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import type { OngoingReassignment } from '../../../client/reassignments.ts';
 import { throttledLists, throttledRates } from '../../../operations/throttle-configs.ts';
 import { replicasOf } from './directories.ts';
-import type { PlacedPartition } from './plan.ts';
+import type { PartitionAssignment } from './plan.ts';
 
 const directoryRate = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
@@ -20,8 +20,8 @@ interface Move extends TopicPartition {
 /** The ongoing moves plus those in the plan. */
 function allMoves(
   ongoing: ReadonlyMap<string, OngoingReassignment>,
-  plan: readonly PlacedPartition[],
-  current: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
+  current: readonly PartitionAssignment[],
 ): Move[] {
   const moves = new Map<string, Move>();
   for (const [name, { topic, partition, replicas, adding }] of ongoing) {
@@ -43,8 +43,8 @@ function allMoves(
 export async function throttleMoves(
   client: Client,
   ongoing: ReadonlyMap<string, OngoingReassignment>,
-  plan: readonly PlacedPartition[],
-  current: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
+  current: readonly PartitionAssignment[],
   bytesPerSecond: number,
 ): Promise<void> {
   const moves = allMoves(ongoing, plan, current);
@@ -75,9 +75,9 @@ export async function throttleDirectories(
 }
 
 /** Removes all throttles from the live brokers, and from the plan's brokers and topics. Throws KafkaError. */
-export async function endThrottles(
+export async function clearThrottles(
   client: Client,
-  plan: readonly PlacedPartition[],
+  plan: readonly PartitionAssignment[],
   say: (line: string) => void,
 ): Promise<void> {
   const brokers = new Set([...(await client.admin.nodes()), ...plan.flatMap(({ replicas }) => replicas)]);

@@ -5,7 +5,7 @@ import { KafkaError } from '../../../client/errors.ts';
 import { deleteGroup } from '../../../client/groups.ts';
 import { deleteShareGroupOffsets } from '../../../client/share-groups.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { groupStates } from './describe.ts';
 

@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import type { GroupDescription } from '../../../client/groups.ts';
 import { describeShareGroup, type ShareOffset, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { assignmentText } from '../consumer-groups/members-table.ts';
 import { absent, columnWidth, tableRow } from '../consumer-groups/table.ts';
 
@@ -67,7 +67,7 @@ export async function describeShareGroups(
   for (const name of names) groups.push(await describeShareGroup(client, name));
   const verbose = <Row>(...columns: Column<Row>[]): Column<Row>[] => (parsed.has('verbose') ? columns : []);
   for (const group of groups) {
-    if (parsed.has('members') || parsed.has('state')) remark(group, output);
+    if (parsed.has('members') || parsed.has('state')) reportState(group, output);
     if (parsed.has('state')) output.say(`\n${stateTable(group, verbose)}`);
     else if (!parsed.has('members')) {
       output.say(`\n${offsetsTable(group.group, await shareGroupOffsets(client, group.group), verbose)}`);
@@ -77,7 +77,7 @@ export async function describeShareGroups(
 
 type Verbose = <Row>(...columns: Column<Row>[]) => Column<Row>[];
 
-function remark({ group, state }: GroupDescription, { say, warn }: Output): void {
+function reportState({ group, state }: GroupDescription, { say, warn }: Output): void {
   if (state === 'Dead') say(`\nError: Share group '${group}' does not exist.`);
   if (state === 'Empty') warn(`\nShare group '${group}' has no active members.`);
 }

@@ -56,7 +56,7 @@ export interface ShareGroupsOptions {
 /** Throws CommandError and TextRequested. */
 export function parseShareGroupsOptions(parameters: readonly string[]): ShareGroupsOptions {
   const parsed = parseOptionProgram(program, parameters);
-  refuseUnavailable(parsed);
+  rejectUnavailable(parsed);
   requireOptions(parsed, 'bootstrap-server');
   if (parsed.has('describe')) checkDescribe(parsed);
   if (parsed.has('delete')) checkDelete(parsed);
@@ -74,7 +74,7 @@ export function errorOf(action: string, text: string): OptionError {
   return new OptionError(`Option [${action}] ${text}`);
 }
 
-export function refuseUnavailable(parsed: ParsedOptions, more: readonly string[] = []): void {
+export function rejectUnavailable(parsed: ParsedOptions, more: readonly string[] = []): void {
   if (parsed.has('describe')) return;
   const given = ['members', 'offsets', 'verbose', ...more, ...(parsed.has('list') ? [] : ['state'])].filter((name) =>
     parsed.has(name),

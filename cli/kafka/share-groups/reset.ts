@@ -1,17 +1,17 @@
 /** `--reset-offsets`: computes a group's new start offsets, and applies them with `--execute`. */
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { PartitionOffset } from '../../../client/delete-records.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { GroupCommandFailure } from '../consumer-groups/failure.ts';
 import { offsetsToCsv, readOffsetsFile } from '../consumer-groups/offsets-csv.ts';
 import { showPlans } from '../consumer-groups/reset.ts';
-import { planReset, type ResetRequest, withinLog } from '../consumer-groups/reset-plan.ts';
+import { clampToLog, planReset, type ResetRequest } from '../consumer-groups/reset-plan.ts';
 import { partitionsToReset, requirePartitions } from '../consumer-groups/scope.ts';
 
 /** Throws CommandError. */
@@ -52,7 +52,7 @@ async function planOf(request: Omit<ResetRequest, 'partitions'>): Promise<readon
     const plan = readOffsetsFile(file, [group]).get(group) ?? [];
     if (plan.length === 0) output.say(`\nError: No reset plan for group ${group} found.`);
     await requirePartitions(client, plan);
-    return withinLog(request, plan);
+    return clampToLog(request, plan);
   }
   const partitions = parsed.has('topic')
     ? await partitionsToReset(client, parsed.values('topic'))

@@ -15,7 +15,7 @@ export async function storageInfo(config: BrokerConfig): Promise<StorageInfo> {
   const problems: string[] = [];
   let first: MetaProperties | null = null;
   for (const path of logDirectoryPaths(config)) {
-    const missing = notADirectory(path);
+    const missing = directoryProblem(path);
     if (missing !== null) {
       problems.push(missing);
       continue;
@@ -33,16 +33,20 @@ export async function storageInfo(config: BrokerConfig): Promise<StorageInfo> {
       problems.push(error.message);
     }
   }
-  return { lines: shown(directories, first, problems), hasProblems: problems.length > 0 };
+  return { lines: infoLines(directories, first, problems), hasProblems: problems.length > 0 };
 }
 
-function notADirectory(path: string): string | null {
+function directoryProblem(path: string): string | null {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return `${path} does not exist`;
   return stats.isDirectory() ? null : `${path} is not a directory`;
 }
 
-function shown(directories: readonly string[], found: MetaProperties | null, problems: readonly string[]): string[] {
+function infoLines(
+  directories: readonly string[],
+  found: MetaProperties | null,
+  problems: readonly string[],
+): string[] {
   const lines: string[] = [];
   const section = (one: string, many: string, entries: readonly string[]) => {
     if (entries.length === 0) return;

@@ -5,7 +5,7 @@ import { deleteGroup } from '../../../client/groups.ts';
 import { describeStreamsGroup } from '../../../client/streams-groups.ts';
 import { exceptionText, thrownText } from '../../kit/exception-text.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { groupStates } from '../share-groups/describe.ts';
 import { deletableTopics, deleteTopics } from './internal-topics.ts';
 
@@ -23,7 +23,7 @@ export async function deleteStreamsGroups(
   /** Maps each deleted group to the topics to delete. */
   const deleted = new Map<string, readonly string[]>();
   for (const name of names) {
-    let failure = stateFault(name, states.get(name));
+    let failure = stateError(name, states.get(name));
     if (failure === null) {
       const isWhole = parsed.has('delete-all-internal-topics');
       const topics = isWhole ? deletableTopics(await describeStreamsGroup(client, name), output) : [];
@@ -43,7 +43,7 @@ export async function deleteStreamsGroups(
 }
 
 /** DeleteGroups would delete a group of any kind. */
-function stateFault(name: string, state: string | undefined): string | null {
+function stateError(name: string, state: string | undefined): string | null {
   if (state === undefined)
     return `java.lang.IllegalArgumentException: Group '${name}' does not exist or is not a streams group.`;
   return state === 'Empty' ? null : exceptionText(errorCode.NON_EMPTY_GROUP, `Streams group '${name}' is not EMPTY.`);

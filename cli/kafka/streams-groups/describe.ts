@@ -1,11 +1,11 @@
 /** `--describe`: lag, members, state or topology of streams groups. */
 import type { Assignment, DescribedGroup, Member } from '#engine/protocol/generated/streams-group-describe-response.js';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { findCoordinator, groupOffsets } from '../../../client/groups.ts';
 import { describeStreamsGroup, partitionsOfTasks } from '../../../client/streams-groups.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { type Column, tableOf } from '../share-groups/describe.ts';
 import { topologyText } from './topology-text.ts';
 
@@ -39,7 +39,7 @@ export async function describeStreamsGroups(
 }
 
 const groupColumn = ({ groupId }: DescribedGroup): Column<unknown> => ['GROUP', 15, () => groupId, true];
-const only = <Row>(isShown: boolean, ...columns: Column<Row>[]): Column<Row>[] => (isShown ? columns : []);
+const columnsIf = <Row>(isShown: boolean, ...columns: Column<Row>[]): Column<Row>[] => (isShown ? columns : []);
 
 async function stateTable(client: Client, group: DescribedGroup, isVerbose: boolean): Promise<string> {
   const { host, port, nodeId } = await findCoordinator(client, group.groupId);
@@ -48,7 +48,7 @@ async function stateTable(client: Client, group: DescribedGroup, isVerbose: bool
     ['COORDINATOR (ID)', 25, () => `${host}:${port} (${nodeId})`, true],
     ['ASSIGNOR', 15, () => group.assignorName ?? '', true],
     ['STATE', 25, () => group.groupState],
-    ...only(isVerbose, ['GROUP-EPOCH', 15, () => group.groupEpoch], targetEpochColumn(group)),
+    ...columnsIf(isVerbose, ['GROUP-EPOCH', 15, () => group.groupEpoch], targetEpochColumn(group)),
     ['#MEMBERS', 0, () => group.members.length],
   ];
   return tableOf(columns, [group]);
@@ -64,9 +64,9 @@ function membersTable(group: DescribedGroup, isVerbose: boolean): string {
   const columns: Column<Member>[] = [
     groupColumn(group),
     // Apache Kafka's command puts no space after this column.
-    ...only(isVerbose, targetEpochColumn(group), ['TOPOLOGY-EPOCH', 14, () => group.topology?.epoch ?? null]),
+    ...columnsIf(isVerbose, targetEpochColumn(group), ['TOPOLOGY-EPOCH', 14, () => group.topology?.epoch ?? null]),
     ['MEMBER', 15, ({ memberId }) => memberId, true],
-    ...only<Member>(
+    ...columnsIf<Member>(
       isVerbose,
       ['MEMBER-PROTOCOL', 15, ({ isClassic }) => (isClassic ? 'classic' : 'streams')],
       ['MEMBER-EPOCH', 15, ({ memberEpoch }) => memberEpoch],
@@ -121,7 +121,7 @@ async function lagTable(client: Client, group: DescribedGroup, isVerbose: boolea
     groupColumn(group),
     ['TOPIC', 15, ({ topic }) => topic, true],
     ['PARTITION', 10, ({ partition }) => partition],
-    ...only<(typeof rows)[number]>(
+    ...columnsIf<(typeof rows)[number]>(
       isVerbose,
       ['CURRENT-OFFSET', 15, ({ committed }) => committed?.offset ?? null],
       ['LEADER-EPOCH', 15, ({ committed }) => committed?.leaderEpoch ?? null],

@@ -1,7 +1,7 @@
 /** `--reset-offsets` and `--delete-offsets`. */
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/streams-group-describe-response.js';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
@@ -9,7 +9,7 @@ import { groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
 import { describeStreamsGroup, inputTopicsOf } from '../../../client/streams-groups.ts';
 import { thrownText } from '../../kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/say.ts';
+import type { Output } from '../../kit/print-line.ts';
 import { deleteOffsets } from '../consumer-groups/delete.ts';
 import { type GroupPlans, offsetsToCsv, readOffsetsFile } from '../consumer-groups/offsets-csv.ts';
 import { fromPlans } from '../consumer-groups/reset.ts';
@@ -58,14 +58,14 @@ export async function resetStreamsOffsets(
   output.say(table.map((cells) => `\n${tableRow(cells, [30, 30, 10, 15])}`).join(''));
 }
 
-interface Asked {
+interface ResetOptions {
   readonly parsed: ParsedOptions;
   readonly output: Output;
   readonly fromFile: GroupPlans | null;
 }
 
 /** Returns null, after printing the reason, if the group cannot be reset as requested. */
-async function planFor(client: Client, group: DescribedGroup, asked: Asked): Promise<CommittedOffset[] | null> {
+async function planFor(client: Client, group: DescribedGroup, asked: ResetOptions): Promise<CommittedOffset[] | null> {
   const { parsed, output, fromFile } = asked;
   const { groupId: name, groupState: state } = group;
   if (state !== 'Empty') {

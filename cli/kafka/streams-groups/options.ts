@@ -4,7 +4,7 @@ import { commandConfig, requiredBootstrapServer } from '../../kit/connection-opt
 import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../kit/option-program.ts';
 import { resetScenarios, scenarioOptions } from '../consumer-groups/options.ts';
-import { checkDescribe, errorOf, refuseUnavailable, requireAny } from '../share-groups/options.ts';
+import { checkDescribe, errorOf, rejectUnavailable, requireAny } from '../share-groups/options.ts';
 
 const actions = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 const views = ['members', 'offsets', 'state', 'topology'];
@@ -59,7 +59,7 @@ export interface StreamsGroupsOptions {
 /** Throws CommandError and TextRequested. */
 export function parseStreamsGroupsOptions(parameters: readonly string[]): StreamsGroupsOptions {
   const parsed = parseOptionProgram(program, parameters);
-  refuseUnavailable(parsed, ['topology']);
+  rejectUnavailable(parsed, ['topology']);
   requireOptions(parsed, 'bootstrap-server');
   const hasTopics = parsed.has('input-topic') || parsed.has('all-input-topics');
   if (parsed.has('describe')) checkDescribe(parsed, views);

@@ -5,9 +5,9 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
+import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import { repeated } from '../../kit/repeated.ts';
-import type { Say } from '../../kit/say.ts';
+import type { PrintLine } from '../../kit/print-line.ts';
 import { matchingTopics } from './matching-topics.ts';
 
 /** The request timeout for topic changes. */
@@ -16,7 +16,7 @@ const highestReplicationFactor = 32_767;
 const controller = { controller: true } as const;
 
 /** Throws CommandError or KafkaError. */
-export async function createTopic(client: Client, options: ParsedOptions, say: Say): Promise<void> {
+export async function createTopic(client: Client, options: ParsedOptions, say: PrintLine): Promise<void> {
   const name = options.value('topic')!;
   const configs = parseConfigs(options.values('config'));
   if (/[._]/.test(name)) {
@@ -34,7 +34,7 @@ export async function createTopic(client: Client, options: ParsedOptions, say: S
   const placement =
     assignment === undefined
       ? { numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
-      : { numPartitions: -1, replicationFactor: -1, assignments: numbered(parseAssignment(assignment)) };
+      : { numPartitions: -1, replicationFactor: -1, assignments: toAssignments(parseAssignment(assignment)) };
   const request = { topics: [{ name, configs, ...placement }], timeoutMs: waitMs };
   const { topics } = await client.call(apiKey.CreateTopics, request, controller);
   const [response] = topics;
@@ -43,7 +43,7 @@ export async function createTopic(client: Client, options: ParsedOptions, say: S
   say(`Created topic ${name}.`);
 }
 
-function numbered(assignment: readonly (readonly number[])[]) {
+function toAssignments(assignment: readonly (readonly number[])[]) {
   return assignment.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] }));
 }
 
@@ -73,7 +73,7 @@ export async function alterTopics(client: Client, options: ParsedOptions): Promi
     return { name, count, assignments: added ?? null };
   });
   const { results } = await client.call(apiKey.CreatePartitions, { topics, timeoutMs: waitMs }, controller);
-  refuseFirst(results);
+  throwFirstError(results);
 }
 
 /** Throws CommandError or KafkaError. */
@@ -81,7 +81,7 @@ export async function deleteTopics(client: Client, options: ParsedOptions): Prom
   const topics = (await matchingTopics(client, options)).map(({ name }) => ({ name }));
   if (topics.length === 0) return;
   const { responses } = await client.call(apiKey.DeleteTopics, { topics, timeoutMs: waitMs }, controller);
-  refuseFirst(responses);
+  throwFirstError(responses);
 }
 
 interface TopicResult {
@@ -90,7 +90,7 @@ interface TopicResult {
   readonly errorMessage: string | null;
 }
 
-function refuseFirst(results: readonly TopicResult[]): void {
+function throwFirstError(results: readonly TopicResult[]): void {
   const refused = results.find((each) => each.errorCode !== 0);
   if (refused !== undefined) throw new KafkaError(refused.errorCode, `topic ${refused.name}`, refused.errorMessage);
 }
@@ -99,7 +99,7 @@ function refuseFirst(results: readonly TopicResult[]): void {
 function parseAssignment(text: string): number[][] {
   const partitions = text.split(',').map((brokers) => brokers.split(':').map(parseId));
   for (const [partition, brokers] of partitions.entries()) {
-    const twice = repeated(brokers);
+    const twice = duplicatesOf(brokers);
     if (twice.length > 0) {
       throw new CommandError(`Partition replica lists may not contain duplicate entries: ${twice.join(',')}`);
     }

@@ -15,14 +15,14 @@ import { matchingTopics } from './matching-topics.ts';
 /** The number of topics per DescribeConfigs request. */
 const batchSize = 500;
 
-type Test = (
+type PartitionPredicate = (
   partition: DescribedPartition,
   move: OngoingReassignment | undefined,
   minInSyncReplicas: number,
 ) => boolean;
 
 /** Options that show only the partitions with a given problem. */
-const reports: Readonly<Record<string, Test>> = {
+const reports: Readonly<Record<string, PartitionPredicate>> = {
   'under-replicated-partitions': (partition, move) =>
     replicationFactor(partition, move) > partition.inSyncReplicas.length,
   'unavailable-partitions': ({ leader }) => leader < 0,
@@ -66,7 +66,7 @@ function describeTopic(
   { name, id, partitions }: DescribedTopic,
   configs: readonly DescribeConfigsResourceResult[],
   moves: ReadonlyMap<string, OngoingReassignment>,
-  tests: readonly Test[],
+  tests: readonly PartitionPredicate[],
   options: ParsedOptions,
 ): string {
   const moveOf = ({ partition }: DescribedPartition) => moves.get(`${name}-${partition}`);

@@ -22,7 +22,7 @@ export class VerifiableArguments {
     const { oldConfig } = program;
     if (given.has(oldConfig)) {
       if (given.has('command-config'))
-        throw this.refuse(`--${oldConfig} and --command-config cannot be specified together.`);
+        throw this.usageError(`--${oldConfig} and --command-config cannot be specified together.`);
       warn(
         `Option --${oldConfig} has been deprecated and will be removed in a future version. Use --command-config instead.`,
       );
@@ -42,7 +42,7 @@ export class VerifiableArguments {
   integer(name: string): number | undefined {
     const text = this.given.value(name);
     if (text === undefined || /^[+-]?\d{1,15}$/.test(text)) return text === undefined ? undefined : Number(text);
-    throw this.refuse(`argument --${name}: could not convert '${text}' to a whole number`);
+    throw this.usageError(`argument --${name}: could not convert '${text}' to a whole number`);
   }
 
   /** Returns Infinity if the value is negative or missing. */
@@ -51,7 +51,7 @@ export class VerifiableArguments {
     return value < 0 ? Number.POSITIVE_INFINITY : value;
   }
 
-  private refuse(why: string): UsageError {
+  private usageError(why: string): UsageError {
     return new UsageError(`usage: ${this.program.name} [-h] ...`, `${this.program.name}: error: ${why}`);
   }
 }

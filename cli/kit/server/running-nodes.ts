@@ -23,7 +23,7 @@ export interface RunningNode {
   readonly properties: ReadonlyMap<string, string>;
 }
 
-export interface Wanted {
+export interface NodeFilter {
   readonly nodeId: string | undefined;
   readonly role: string | undefined;
 }
@@ -113,7 +113,7 @@ function fileOf(parameters: readonly string[]): string | undefined {
 }
 
 /** The selected nodes: all, those with the role, or the one with the id. The id takes precedence over the role. */
-export function selectNodes(nodes: readonly RunningNode[], { nodeId, role }: Wanted): RunningNode[] {
+export function selectNodes(nodes: readonly RunningNode[], { nodeId, role }: NodeFilter): RunningNode[] {
   if (nodeId !== undefined) {
     return nodes.filter(
       ({ properties }) => (properties.get('node.id') ?? properties.get('broker.id'))?.trim() === nodeId,

@@ -5,12 +5,12 @@ import { installation } from '../installation.ts';
 import { readPropertiesIfPresent } from '../properties-file.ts';
 import {
   listProcesses,
+  type NodeFilter,
   nodesAmong,
   type RunningNode,
   readSignal,
   selectNodes,
   signalNodes,
-  type Wanted,
 } from './running-nodes.ts';
 
 /** The nodes of this installation. */
@@ -19,7 +19,7 @@ export function runningNodes(): RunningNode[] {
 }
 
 /** Sends SIGTERM (or the signal in SIGNAL) to nodes of this installation. Throws CommandError. */
-export function stopNodes(wanted: Wanted): void {
+export function stopNodes(wanted: NodeFilter): void {
   const found = selectNodes(runningNodes(), wanted);
   if (found.length === 0) throw new CommandError('No kafka server to stop');
   const failures = signalNodes(found, readSignal(process.env.SIGNAL || 'TERM'), (pid, signal) => {

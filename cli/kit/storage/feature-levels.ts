@@ -49,7 +49,7 @@ export interface FeatureFlags {
   readonly isDynamic: boolean;
 }
 
-export interface FirstLevels {
+export interface InitialLevels {
   readonly metadataVersion: number;
   readonly kraftVersion: number;
   /** The levels in the first records of the log: metadata.version, then the others by name, without kraft.version. */
@@ -57,14 +57,14 @@ export interface FirstLevels {
 }
 
 /** The levels of a new cluster. Throws CommandError. */
-export function firstLevels(flags: FeatureFlags): FirstLevels {
+export function initialLevels(flags: FeatureFlags): InitialLevels {
   const asked = new Map(flags.features.map(({ name, level }) => [name, level]));
   for (const name of asked.keys()) {
     if (name === metadataVersionFeature || featureRow(name) !== undefined) continue;
     const known = features.map((row) => row.name).sort();
     throw new CommandError(`Unsupported feature: ${name}. Supported features are: ${known.join(', ')}`);
   }
-  const metadataVersion = firstMetadataVersion(flags, asked.get(metadataVersionFeature));
+  const metadataVersion = initialMetadataVersion(flags, asked.get(metadataVersionFeature));
   const levels = new Map<string, number>();
   for (const row of features) {
     const level = asked.get(row.name);
@@ -83,7 +83,7 @@ export function firstLevels(flags: FeatureFlags): FirstLevels {
   };
 }
 
-function firstMetadataVersion({ release }: FeatureFlags, asked: number | undefined): number {
+function initialMetadataVersion({ release }: FeatureFlags, asked: number | undefined): number {
   if (release !== undefined && asked !== undefined) {
     throw new CommandError('Use --release-version instead of --feature metadata.version=X to avoid ambiguity.');
   }

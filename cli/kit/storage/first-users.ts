@@ -7,7 +7,7 @@ import { type ScramMechanism, scramIterations, scramMechanism } from '#engine/se
 import { saltPassword, scramCredential } from '#engine/security/sasl/scram-keys.ts';
 import { CommandError } from '../command-error.ts';
 
-export interface FirstUser {
+export interface InitialUser {
   readonly mechanism: ScramMechanism;
   readonly name: string;
   readonly iterations: number;
@@ -17,7 +17,7 @@ export interface FirstUser {
 }
 
 /** Reads `SCRAM-SHA-256=[name=alice,password=alice-secret]`. Throws CommandError, without the secret. */
-export function parseFirstUser(argument: string): FirstUser {
+export function parseInitialUser(argument: string): InitialUser {
   const [, mechanismName = '', settings = ''] = /^\s*([^=]*)=(.*?)\s*$/s.exec(argument) ?? [];
   if (!argument.includes('=')) throw new CommandError('Failed to find equals sign in SCRAM argument');
   const mechanism = scramMechanism(mechanismName);
@@ -41,8 +41,8 @@ export function parseFirstUser(argument: string): FirstUser {
   if (salted !== undefined && saltText === undefined) {
     throw new CommandError("You must supply 'salt' with 'saltedpassword' to add-scram");
   }
-  const salt = saltText === undefined ? undefined : decoded('salt', saltText);
-  return { mechanism, name, iterations, salt, secret: password ?? decoded('saltedPassword', salted!) };
+  const salt = saltText === undefined ? undefined : decodeBase64('salt', saltText);
+  return { mechanism, name, iterations, salt, secret: password ?? decodeBase64('saltedPassword', salted!) };
 }
 
 function parsePair(pair: string): [name: string, value: string] {
@@ -66,13 +66,19 @@ function parseIterations(text: string | undefined, { name }: ScramMechanism): nu
   return count;
 }
 
-function decoded(what: string, text: string): Uint8Array {
+function decodeBase64(what: string, text: string): Uint8Array {
   const bytes = fromBase64(text);
   if (bytes === null) throw new CommandError(`Failed to decode given ${what}: it is not base64`);
   return bytes;
 }
 
-export async function recordOfUser({ mechanism, name, iterations, salt, secret }: FirstUser): Promise<MetadataRecord> {
+export async function recordOfUser({
+  mechanism,
+  name,
+  iterations,
+  salt,
+  secret,
+}: InitialUser): Promise<MetadataRecord> {
   const salted =
     typeof secret === 'string'
       ? await saltPassword(digests, mechanism, secret, iterations, salt)

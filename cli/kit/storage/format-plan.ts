@@ -3,15 +3,15 @@ import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { QuorumFormat } from '#engine/quorum/kraft-storage.ts';
 import { CommandError } from '../command-error.ts';
 import type { StorageArguments } from './arguments.ts';
-import { type FirstLevels, firstLevels, parseFeatureLevel } from './feature-levels.ts';
-import { type FirstUser, parseFirstUser } from './first-users.ts';
+import { type InitialLevels, initialLevels, parseFeatureLevel } from './feature-levels.ts';
+import { type InitialUser, parseInitialUser } from './first-users.ts';
 import { parseInitialControllers } from './initial-controllers.ts';
 
 export interface FormatPlan {
   readonly clusterId: string;
   readonly quorum: QuorumFormat;
-  readonly levels: FirstLevels;
-  readonly users: readonly FirstUser[];
+  readonly levels: InitialLevels;
+  readonly users: readonly InitialUser[];
 }
 
 /** 3.5-IV2 */
@@ -19,12 +19,12 @@ const scramSince = 11;
 
 /** Throws CommandError. */
 export function planFormat(config: BrokerConfig, args: StorageArguments): FormatPlan {
-  const users = args.scram.map(parseFirstUser);
+  const users = args.scram.map(parseInitialUser);
   const features = args.features.map(parseFeatureLevel);
   const quorum = planQuorum(config, args);
   const saysHow = args.standalone || args.noInitialControllers || args.initialControllers !== undefined;
   const isDynamic = config.voters.length === 0 && saysHow;
-  const levels = firstLevels({ release: args.release, features, isDynamic });
+  const levels = initialLevels({ release: args.release, features, isDynamic });
   if (users.length > 0 && levels.metadataVersion < scramSince) {
     throw new CommandError('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }

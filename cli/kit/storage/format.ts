@@ -7,7 +7,12 @@ import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { metadataVersionName } from '#engine/protocol/features.ts';
 import type { MetadataRecord } from '#engine/protocol/record-frame.ts';
 import { randomDirectoryId } from '#engine/protocol/uuid.ts';
-import { firstVoters, formatDirectory, type KraftStorageEnvironment, ownVoter } from '#engine/quorum/kraft-storage.ts';
+import {
+  formatDirectory,
+  initialVoters,
+  type KraftStorageEnvironment,
+  ownVoter,
+} from '#engine/quorum/kraft-storage.ts';
 import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
 import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
 import { checksum } from '#native/checksum.ts';
@@ -50,7 +55,7 @@ async function formatDirectories(
       empty.push(disk);
       continue;
     }
-    refuseOthers(path, found, config.nodeId, plan.clusterId);
+    requireMatchingIds(path, found, config.nodeId, plan.clusterId);
     if (!ignoreFormatted) {
       throw new CommandError(
         `Log directory ${path} is already formatted. Use --ignore-formatted to ignore this directory and format the others.`,
@@ -81,7 +86,7 @@ async function formatOne(
   const isInitial = isMetadata && quorum.kind === 'initial-controllers';
   const mine = isInitial ? ownVoter(quorum.voters, nodeId) : undefined;
   const directoryId = mine?.directoryId ?? randomDirectoryId(environment.random);
-  const voters = isMetadata ? firstVoters(quorum, nodeId, directoryId) : [];
+  const voters = isMetadata ? initialVoters(quorum, nodeId, directoryId) : [];
   const kind = !isMetadata
     ? 'data'
     : ownVoter(voters, nodeId) !== undefined
@@ -102,7 +107,7 @@ async function formatOne(
   }
 }
 
-function refuseOthers(path: string, found: MetaProperties, nodeId: number, clusterId: string): void {
+function requireMatchingIds(path: string, found: MetaProperties, nodeId: number, clusterId: string): void {
   const file = `${path}/meta.properties`;
   if (found.clusterId !== clusterId) {
     throw new CommandError(`Invalid cluster.id in: ${file}. Expected ${clusterId}, but read ${found.clusterId}`);

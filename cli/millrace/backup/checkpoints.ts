@@ -29,7 +29,7 @@ export interface BackupKind extends Pick<Manifest, 'clusterId' | 'selection'> {
 const keyOf = (topicId: string, partition: number): string => `${topicId} ${partition}`;
 
 export class Checkpoints {
-  private readonly place: BackupDestination;
+  private readonly destination: BackupDestination;
   private readonly name: string;
   private readonly note: (text: string) => void;
   private readonly partitions = new Map<string, CheckpointedPartition>();
@@ -43,18 +43,18 @@ export class Checkpoints {
   highestProducerId = -1n;
 
   constructor(place: BackupDestination, { clusterId, selection, isFull }: BackupKind, note: (text: string) => void) {
-    this.place = place;
+    this.destination = place;
     this.name = hash('sha256', JSON.stringify([clusterId, selection, isFull])).slice(0, 32);
     this.note = note;
   }
 
   /** Loads the checkpoint of an interrupted backup. Returns whether one exists. */
   async resume(): Promise<boolean> {
-    this.isStored = await this.place.hasCheckpoint(this.name);
+    this.isStored = await this.destination.hasCheckpoint(this.name);
     if (!this.isStored) return false;
     let found: Checkpoint;
     try {
-      found = await this.place.checkpoint(this.name);
+      found = await this.destination.checkpoint(this.name);
     } catch (error) {
       if (!(error instanceof DamagedBackup)) throw error;
       this.note(`${error.message}; the interrupted backup is not resumed`);
@@ -93,7 +93,7 @@ export class Checkpoints {
   async remove(): Promise<void> {
     this.cancelTimer();
     await this.writing;
-    if (this.isStored) await this.place.deleteCheckpoint(this.name).catch((error: unknown) => this.warn(error));
+    if (this.isStored) await this.destination.deleteCheckpoint(this.name).catch((error: unknown) => this.warn(error));
   }
 
   private cancelTimer(): boolean {
@@ -111,7 +111,7 @@ export class Checkpoints {
       highestProducerId: String(this.highestProducerId),
       partitions: [...this.partitions.values()],
     };
-    await this.place.writeCheckpoint(this.name, checkpoint).catch((error: unknown) => this.warn(error));
+    await this.destination.writeCheckpoint(this.name, checkpoint).catch((error: unknown) => this.warn(error));
     this.lastWriteMs = performance.now() - beganMs;
   }
 

@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isError, type Outcome } from '../../../client/ask-leaders.ts';
+import { isError, type Outcome } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
 import { throwIfError } from '../../../client/errors.ts';
@@ -14,13 +14,13 @@ import type { FoundOffset } from '../../../client/list-offsets.ts';
 import { readRecords } from '../../../client/read-records.ts';
 import { isRetriable } from '../../../client/with-retries.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
+import { isSystemTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { maxCommitHoldMs } from '../../../engine/protocol/private-api-keys.ts';
 import { decodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
-import { LogTruncated, type Reading, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
+import { type BackupReadContext, LogTruncated, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
 
 const offsetsTopic = '__consumer_offsets';
 
@@ -48,12 +48,12 @@ type Ends = readonly Outcome<FoundOffset>[];
 
 /** Throws CommandError if no consistent point is found within a minute. */
 export async function takeConsistentPoint(
-  reading: Reading,
+  reading: BackupReadContext,
   isWanted: (topic: string) => boolean,
 ): Promise<ConsistentPoint> {
   const untilMs = performance.now() + retryTimeoutMs;
   // A backup stores the state derived from internal topics, not their records.
-  const isOfData = (name: string): boolean => !isBrokersTopic(name) && isWanted(name);
+  const isOfData = (name: string): boolean => !isSystemTopic(name) && isWanted(name);
   for (let attempt = 0; ; attempt++) {
     const point = await tryConsistentPoint(reading, isOfData, attempt > 0).catch((error: unknown) => {
       if (isRetriable(error)) return (error as Error).message;
@@ -67,7 +67,7 @@ export async function takeConsistentPoint(
 
 /** Returns the reason if it fails. */
 async function tryConsistentPoint(
-  reading: Reading,
+  reading: BackupReadContext,
   isOfData: (name: string) => boolean,
   holds: boolean,
 ): Promise<ConsistentPoint | string> {
@@ -78,7 +78,7 @@ async function tryConsistentPoint(
   const offsets = await client.admin.findTopic(offsetsTopic);
   const coordinators = [...new Set(log?.partitions.map(({ leader }) => leader))];
   if (coordinators.includes(-1)) return `a partition of ${transactionTopic} has no leader`;
-  const ask = (holdMs?: number) => committing(client, coordinators, holdMs);
+  const ask = (holdMs?: number) => committingTransactions(client, coordinators, holdMs);
   let seen: Awaited<ReturnType<typeof readEnds>>;
   try {
     if (holds) {
@@ -113,7 +113,7 @@ async function tryConsistentPoint(
     takenAtMs: seen.atMs,
     topics: topics.map(({ name }) => points.get(name)!),
     restoring: [...restoring],
-    internalTopicIds: [...now.values()].filter(({ name }) => isBrokersTopic(name)).map(({ id }) => id),
+    internalTopicIds: [...now.values()].filter(({ name }) => isSystemTopic(name)).map(({ id }) => id),
     offsets: points.get(offsetsTopic) ?? null,
   };
 }
@@ -160,7 +160,7 @@ function offsetsOf(outcomes: Ends = []): number[] {
 }
 
 /** The transactional ids whose markers are being written. */
-async function committing(client: Client, nodes: readonly number[], holdMs?: number): Promise<string[]> {
+async function committingTransactions(client: Client, nodes: readonly number[], holdMs?: number): Promise<string[]> {
   const request = { stateFilters: ['PrepareCommit'], holdCommitsMs: holdMs };
   const options = (node: number) => ({ node, timeoutMs: maxCommitHoldMs });
   const responses = await Promise.all(
@@ -170,7 +170,12 @@ async function committing(client: Client, nodes: readonly number[], holdMs?: num
   return responses.flatMap(({ transactionStates }) => transactionStates.map(({ transactionalId }) => transactionalId));
 }
 
-async function hasCommit(reading: Reading, topic: KnownTopic, from: number[], to: number[]): Promise<boolean> {
+async function hasCommit(
+  reading: BackupReadContext,
+  topic: KnownTopic,
+  from: number[],
+  to: number[],
+): Promise<boolean> {
   try {
     for (const [partition, offset] of from.entries()) {
       for await (const bytes of new StoredLog(reading, topic, partition).batches(offset, to[partition]!)) {

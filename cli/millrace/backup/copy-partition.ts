@@ -13,9 +13,9 @@ import { checksum } from '../../../native-bindings/checksum.ts';
 import { storedSegment } from '../../../operations/backup/destination.ts';
 import type { PartitionEntry, SegmentEntry } from '../../../operations/backup/manifest.ts';
 import type { TopicPoint } from './consistent-point.ts';
-import { type Earlier, needsNewBase, type Present, reusable, sizeOf } from './reuse.ts';
+import { type CurrentLogState, type EarlierCopy, needsNewBase, reusable, sizeOf } from './reuse.ts';
 import { SegmentBuilder } from './segment-builder.ts';
-import { LogTruncated, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+import { type BackupReadContext, LogTruncated, StartMoved, StoredLog } from './stored-log.ts';
 
 /** Indexes store 32-bit offsets relative to the segment's base offset. */
 const maxOffsetsInSegment = 0x7fff_ffff;
@@ -30,7 +30,7 @@ export interface TieredSegment {
   copy(): Promise<boolean>;
 }
 
-export interface Copying extends Reading {
+export interface CopyContext extends BackupReadContext {
   readonly store: SegmentStore;
   readonly segmentBytes: number;
   /** Limits concurrent reads, to bound memory. */
@@ -53,10 +53,10 @@ export interface CopiedPartition {
 }
 
 export class PartitionCopy {
-  private readonly copying: Copying;
+  private readonly context: CopyContext;
   private readonly topic: TopicPoint['topic'];
   private readonly partition: number;
-  private readonly now: Present;
+  private readonly now: CurrentLogState;
   private readonly log: StoredLog;
   private readonly producers = new ProducerState(maxProducers);
   /** The leader epochs in `segments`. */
@@ -72,8 +72,8 @@ export class PartitionCopy {
   /** The earlier copy's base, if this copy is incremental. */
   private base: PartitionEntry['base'] | null = null;
 
-  constructor(copying: Copying, topic: TopicPoint['topic'], partition: number, now: Present) {
-    this.copying = copying;
+  constructor(copying: CopyContext, topic: TopicPoint['topic'], partition: number, now: CurrentLogState) {
+    this.context = copying;
     this.topic = topic;
     this.partition = partition;
     this.now = now;
@@ -82,12 +82,12 @@ export class PartitionCopy {
   }
 
   /** `tiered` is sorted by start offset. Throws TopicGone. */
-  async run(earlier: Earlier | undefined, tiered: readonly TieredSegment[]): Promise<CopiedPartition> {
+  async run(earlier: EarlierCopy | undefined, tiered: readonly TieredSegment[]): Promise<CopiedPartition> {
     const { now, partition } = this;
     const { leaderEpoch } = this.topic.partitions[partition]!;
     const before = earlier === undefined || needsNewBase(earlier.entry, now) ? null : earlier.entry;
     if (before !== null) {
-      this.segments = reusable(before, now, this.copying.exists);
+      this.segments = reusable(before, now, this.context.exists);
       if (leaderEpoch !== before.leaderEpoch) await this.dropDiverged();
       if (this.segments.at(-1) === before.segments.at(-1) && before.endOffset === now.endOffset && this.segments[0]) {
         const startOffset = Math.max(this.startOffset, this.segments[0].startOffset);
@@ -95,7 +95,7 @@ export class PartitionCopy {
       }
       while (this.segments.length > 0 && !(await this.resumeAfter(this.segments.at(-1)!))) this.segments.pop();
     }
-    for (const each of this.segments) this.noteEpochs(each);
+    for (const each of this.segments) this.recordEpochs(each);
     this.base = this.segments.length > 0 ? before!.base : null;
     const isWhole = await this.copyAll(tiered);
     // A tombstone or marker may have been written and compacted away between backups, while older segments still hold
@@ -105,7 +105,7 @@ export class PartitionCopy {
       this.hasGaps &&
       (!earlier!.isOwn || Date.now() - earlier!.takenAtMs >= now.deleteRetentionMs)
     ) {
-      return new PartitionCopy(this.copying, this.topic, partition, now).run(undefined, tiered);
+      return new PartitionCopy(this.context, this.topic, partition, now).run(undefined, tiered);
     }
     const isOvertaken = now.isCompacted && this.hasGaps && this.log.highWatermark > now.endOffset;
     return { entry: this.entry(), doubt: isWhole ? (isOvertaken ? 'compacted' : null) : 'truncated' };
@@ -138,12 +138,12 @@ export class PartitionCopy {
     // A gap after an earlier copy may hide a tombstone, and a resumed backup would not see that gap.
     if (this.base !== null && this.hasGaps) return () => {};
     const entry = this.entry();
-    return () => this.copying.progressed(entry);
+    return () => this.context.progressed(entry);
   }
 
   /** Returns false if the log was truncated during the copy. */
   private async copyAll(tiered: readonly TieredSegment[]): Promise<boolean> {
-    const release = await this.copying.permits.acquire();
+    const release = await this.context.permits.acquire();
     try {
       for (const each of tiered) {
         const { startOffset, endOffset } = each.entry;
@@ -166,16 +166,16 @@ export class PartitionCopy {
 
   /** Drops the segments whose records an unclean election has replaced. */
   private async dropDiverged(): Promise<void> {
-    while (this.segments.length > 0 && !(await this.agrees(this.segments.at(-1)!))) this.segments.pop();
+    while (this.segments.length > 0 && !(await this.matchesLog(this.segments.at(-1)!))) this.segments.pop();
   }
 
-  private agrees({ leaderEpochs, endOffset }: SegmentEntry): Promise<boolean> {
+  private matchesLog({ leaderEpochs, endOffset }: SegmentEntry): Promise<boolean> {
     return this.log.agrees(leaderEpochs.at(-1)!.epoch, endOffset + 1);
   }
 
   /** Loads the producer state at the end of a segment. Returns false if its snapshot is missing or corrupt. */
   private async resumeAfter(segment: SegmentEntry): Promise<boolean> {
-    const { store, signal } = this.copying;
+    const { store, signal } = this.context;
     const stored = storedSegment(this.topic, this.partition, segment);
     const bytes = await store.fetchIndex(stored, 'producerSnapshot', signal).catch((error: unknown) => {
       if (error instanceof StoreError && (error.reason === 'missing' || error.reason === 'damaged')) return null;
@@ -185,17 +185,17 @@ export class PartitionCopy {
     if (producers === null) return false;
     this.nextOffset = segment.endOffset + 1;
     this.producers.load(producers, this.nextOffset);
-    this.noteProducers();
+    this.recordProducerIds();
     return true;
   }
 
   private async takeTiered({ entry, copy }: TieredSegment): Promise<void> {
     const hasNext = entry.startOffset <= this.nextOffset && this.nextOffset <= entry.endOffset;
     const fits = entry.startOffset === this.nextOffset || (hasNext && this.segments.length === 0);
-    if (!fits || !(await this.agrees(entry)) || !(await copy()) || !(await this.resumeAfter(entry))) return;
+    if (!fits || !(await this.matchesLog(entry)) || !(await copy()) || !(await this.resumeAfter(entry))) return;
     this.segments.push(entry);
-    this.noteEpochs(entry);
-    this.copying.added(entry);
+    this.recordEpochs(entry);
+    this.context.added(entry);
     const report = this.checkpoint();
     await this.upload;
     report();
@@ -204,7 +204,7 @@ export class PartitionCopy {
   private async fetchUpTo(endOffset: number): Promise<void> {
     while (this.nextOffset < endOffset) {
       try {
-        for await (const bytes of this.log.batches(this.nextOffset, endOffset)) await this.take(bytes);
+        for await (const bytes of this.log.batches(this.nextOffset, endOffset)) await this.appendBatches(bytes);
         this.hasGaps ||= this.nextOffset < endOffset;
         await this.skipTo(endOffset);
       } catch (error) {
@@ -219,7 +219,7 @@ export class PartitionCopy {
     }
   }
 
-  private async take(bytes: Uint8Array): Promise<void> {
+  private async appendBatches(bytes: Uint8Array): Promise<void> {
     const header = new StoredHeader();
     const walk = walkStored(bytes);
     while (walk.next()) {
@@ -232,7 +232,7 @@ export class PartitionCopy {
       this.hasGaps ||= baseOffset > this.nextOffset || count < nextOffset - baseOffset;
       const { startOffset = this.nextOffset, sizeBytes = 0 } = this.builder ?? {};
       if (nextOffset - startOffset > maxOffsetsInSegment) await this.skipTo(baseOffset);
-      else if (sizeBytes + walk.sizeBytes > this.copying.segmentBytes) await this.closeSegment();
+      else if (sizeBytes + walk.sizeBytes > this.context.segmentBytes) await this.closeSegment();
       this.builder ??= new SegmentBuilder(Math.min(this.nextOffset, baseOffset), this.producers);
       this.builder.add(bytes, walk.at, header);
       this.nextOffset = nextOffset;
@@ -251,8 +251,8 @@ export class PartitionCopy {
 
   private async closeSegment(): Promise<void> {
     if (this.builder === null) return;
-    const { store, signal, added } = this.copying;
-    this.noteProducers();
+    const { store, signal, added } = this.context;
+    this.recordProducerIds();
     this.producers.removeExpired(this.now.takenAtMs, producerExpirationMs);
     const { entry, content } = this.builder.finish(newSegmentId(), this.nextOffset - 1, this.epochs);
     this.builder = null;
@@ -271,12 +271,12 @@ export class PartitionCopy {
     this.upload.catch(() => {});
   }
 
-  private noteEpochs({ leaderEpochs }: SegmentEntry): void {
+  private recordEpochs({ leaderEpochs }: SegmentEntry): void {
     for (const { epoch, startOffset } of leaderEpochs) this.epochs.assign(epoch, startOffset);
   }
 
-  private noteProducers(): void {
-    for (const id of this.producers.entries().keys()) this.copying.sawProducer(BigInt(id));
+  private recordProducerIds(): void {
+    for (const id of this.producers.entries().keys()) this.context.sawProducer(BigInt(id));
   }
 }
 

@@ -14,7 +14,7 @@ import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { BackupMetrics } from './backup-metrics.ts';
-import { type Created, type CreateOptions, createBackup } from './create.ts';
+import { type BackupResult, type CreateOptions, createBackup } from './create.ts';
 import { type Properties, type StoreFlags, withDestination } from './open-destination.ts';
 
 /** Suits a daily backup, with two hours of slack. */
@@ -128,7 +128,7 @@ function createOnce(
   });
 }
 
-function summaryOf({ manifest, groupCount, fromTierBytes }: Created, seconds: number, format: string): string {
+function summaryOf({ manifest, groupCount, fromTierBytes }: BackupResult, seconds: number, format: string): string {
   const { id, topics, addedBytes, warnings } = manifest;
   const partitions = topics.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
   const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);

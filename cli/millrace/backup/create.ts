@@ -18,16 +18,16 @@ import { CommandError } from '../../kit/command-error.ts';
 import { highestTransactionalProducer, noAccess, readAccess } from './access.ts';
 import { type BackupKind, Checkpoints } from './checkpoints.ts';
 import { type ConsistentPoint, type TopicPoint, takeConsistentPoint } from './consistent-point.ts';
-import { type CopiedPartition, type Copying, PartitionCopy } from './copy-partition.ts';
+import { type CopiedPartition, type CopyContext, PartitionCopy } from './copy-partition.ts';
 import { EarlierBackups, type EarlierTopic } from './earlier.ts';
 import { checkKey } from './encryption-key.ts';
 import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
 import { Lock } from './locks.ts';
 import { lossesOf } from './losses.ts';
-import { type Earlier, sizeOf } from './reuse.ts';
+import { type EarlierCopy, sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
-import { type Reading, retryTimeoutMs, TopicGone } from './stored-log.ts';
+import { type BackupReadContext, retryTimeoutMs, TopicGone } from './stored-log.ts';
 import { type TieredSegments, tieredSegments } from './tier-copies.ts';
 import { topicPattern } from './topic-patterns.ts';
 import { findHidden } from './visibility.ts';
@@ -56,7 +56,7 @@ export interface CreateOptions {
   progress(bytes: number): void;
 }
 
-export interface Created {
+export interface BackupResult {
   readonly manifest: Manifest;
   readonly groupCount: number;
   /** The share of `addedBytes` that the store copied from tiered storage. */
@@ -78,7 +78,11 @@ interface CopiedTopic {
  * Throws CommandError, StoreError, KafkaError or NoResponse. A failed backup is resumed by the next one, or removed by
  * prune.
  */
-export async function createBackup(client: Client, place: BackupDestination, options: CreateOptions): Promise<Created> {
+export async function createBackup(
+  client: Client,
+  place: BackupDestination,
+  options: CreateOptions,
+): Promise<BackupResult> {
   await using lock = await Lock.take(place.objects, 'use', undefined, { signal: options.signal, onWait: options.note });
   await checkKey(place);
   const clusterId = (await client.call(apiKey.Metadata, { topics: [] })).clusterId ?? '';
@@ -97,27 +101,27 @@ export async function createBackup(client: Client, place: BackupDestination, opt
 }
 
 class BackupRun {
-  private readonly place: BackupDestination;
+  private readonly destination: BackupDestination;
   private readonly options: CreateOptions;
-  private readonly reading: Reading;
+  private readonly readContext: BackupReadContext;
   private readonly earlier: EarlierBackups;
   private readonly checkpoints: Checkpoints;
   /** Stops the other partitions when one has failed. */
-  private readonly failed = new AbortController();
+  private readonly abortOnFailure = new AbortController();
   private readonly permits: Semaphore;
   private readonly warnings = new Set<string>();
   /** By topic id, as of the last round. */
   private topics = new Map<string, CopiedTopic>();
   /** Selected topics that the user is not authorized to describe. */
   private hidden: readonly string[] = [];
-  private isWhole = true;
+  private isComplete = true;
   private addedBytes = 0;
   private fromTierBytes = 0;
   private highestProducerId = -1n;
   private readonly rateLimiter: RateLimiter;
 
   constructor(client: Client, place: BackupDestination, options: CreateOptions, checkpoints: Checkpoints) {
-    this.place = place;
+    this.destination = place;
     this.checkpoints = checkpoints;
     this.options = options;
     this.permits = new Semaphore(() => options.parallel);
@@ -125,28 +129,28 @@ class BackupRun {
     this.rateLimiter = new RateLimiter(systemClock, () => options.bytesPerSecond, 100);
     this.earlier = new EarlierBackups(place, options.note);
     const fetchBytes = Math.ceil(Math.min(maxFetchBytes, options.segmentBytes, options.bytesPerSecond / 10));
-    const signal = AbortSignal.any([options.signal, this.failed.signal]);
-    this.reading = { client, signal, fetchBytes, throttle: (bytes) => this.throttle(bytes) };
+    const signal = AbortSignal.any([options.signal, this.abortOnFailure.signal]);
+    this.readContext = { client, signal, fetchBytes, throttle: (bytes) => this.throttle(bytes) };
   }
 
-  async run({ clusterId, selection, isFull }: BackupKind): Promise<Created> {
-    const { client, signal } = this.reading;
+  async run({ clusterId, selection, isFull }: BackupKind): Promise<BackupResult> {
+    const { client, signal } = this.readContext;
     const warn = (text: string): void => void this.warnings.add(text);
     const access = selection === null ? await this.retrying(() => readAccess(client, warn)) : noAccess;
     const hidden = await this.retrying(() => findHidden(client, selection));
     for (const warning of hidden.warnings) warn(warning);
     this.hidden = hidden.topics;
-    this.isWhole = hidden.topics.length === 0;
+    this.isComplete = hidden.topics.length === 0;
     await this.earlier.read(clusterId, selection, isFull, await this.checkpoints.resume());
-    this.sawProducer(this.checkpoints.highestProducerId);
-    this.sawProducer(this.earlier.highestProducerId);
+    this.recordProducerId(this.checkpoints.highestProducerId);
+    this.recordProducerId(this.earlier.highestProducerId);
     // Taking the consistent point is not throttled: commits may be waiting for it.
     const unpaced = { client, signal, fetchBytes: maxFetchBytes, throttle: async () => {} };
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
     const points = [...this.topics.values()].map(({ point }) => point);
-    const groupsPart = await this.retrying(() => groups.finish(points, selection === null, this.isWhole));
-    this.sawProducer(await this.retrying(() => highestTransactionalProducer(client)));
+    const groupsPart = await this.retrying(() => groups.finish(points, selection === null, this.isComplete));
+    this.recordProducerId(await this.retrying(() => highestTransactionalProducer(client)));
     const topics = await this.writeTopics();
     this.warnOfLosses({ topics, internalTopicIds });
     const manifest: Manifest = {
@@ -157,8 +161,8 @@ class BackupRun {
       highestProducerId: String(this.highestProducerId),
       topics,
       internalTopicIds,
-      groups: await this.place.writeGroups(groupsPart),
-      access: await this.place.writeAccess(access),
+      groups: await this.destination.writeGroups(groupsPart),
+      access: await this.destination.writeAccess(access),
       addedBytes: this.addedBytes,
       warnings: [...this.warnings],
       finishedAtMs: Date.now(),
@@ -166,7 +170,7 @@ class BackupRun {
     return { manifest, groupCount: groupsPart.groups.length, fromTierBytes: this.fromTierBytes };
   }
 
-  private async copyInRounds(unpaced: Reading, groups: GroupReader): Promise<ConsistentPoint> {
+  private async copyInRounds(unpaced: BackupReadContext, groups: GroupReader): Promise<ConsistentPoint> {
     const patterns = this.options.topics?.map(topicPattern);
     const isWanted = (name: string): boolean => patterns?.some((pattern) => pattern.test(name)) ?? true;
     for (let round = 1; ; round++) {
@@ -231,10 +235,10 @@ class BackupRun {
   }
 
   private async copyTopics(point: ConsistentPoint, doubts: Map<string, CopiedPartition['doubt']>): Promise<void> {
-    const { client, signal } = this.reading;
+    const { client, signal } = this.readContext;
     const { tier, parallel } = this.options;
     const topics = await this.planTopics(point);
-    const tiered = tier === null ? null : await tieredSegments(client, tier, this.place.segments, signal);
+    const tiered = tier === null ? null : await tieredSegments(client, tier, this.destination.segments, signal);
     // Copy compacted topics first, so that the log cleaner has the least time to change them.
     const work = [...topics.values()]
       .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
@@ -248,7 +252,7 @@ class BackupRun {
         if (doubt !== null) doubts.set(`${name}-${partition}`, doubt);
       } catch (error) {
         if (!(error instanceof TopicGone)) {
-          this.failed.abort(error);
+          this.abortOnFailure.abort(error);
           throw signal.reason;
         }
         topics.delete(id);
@@ -260,7 +264,7 @@ class BackupRun {
 
   private async planTopics({ topics, takenAtMs }: ConsistentPoint): Promise<Map<string, CopiedTopic>> {
     const names = topics.map(({ topic }) => topic.name);
-    const all = await this.retrying(() => readSettings(this.reading.client, 'topic', names));
+    const all = await this.retrying(() => readSettings(this.readContext.client, 'topic', names));
     const planned = new Map<string, CopiedTopic>();
     await inParallel(topics, requestsAtOnce, async (point) => {
       const { id, name } = point.topic;
@@ -278,14 +282,14 @@ class BackupRun {
   private copyPartition(topic: CopiedTopic, partition: number, tiered: TieredSegments | null) {
     const { point, settings, takenAtMs } = topic;
     const { segmentBytes } = this.options;
-    const copying: Copying = {
-      ...this.reading,
-      store: this.place.segments,
+    const copying: CopyContext = {
+      ...this.readContext,
+      store: this.destination.segments,
       segmentBytes,
       permits: this.permits,
       exists: (segment) => this.earlier.has(point.topic.id, segment),
-      added: (segment) => this.added(point.topic.id, segment),
-      sawProducer: (id) => this.sawProducer(id),
+      added: (segment) => this.onSegmentAdded(point.topic.id, segment),
+      sawProducer: (id) => this.recordProducerId(id),
       progressed: (entry) =>
         this.checkpoints.record({ topicId: point.topic.id, takenAtMs, entry }, this.highestProducerId),
     };
@@ -301,7 +305,7 @@ class BackupRun {
   }
 
   /** The latest copy of a partition, from the previous round, an interrupted backup or the previous backup. */
-  private startingPoint({ point, earlier }: CopiedTopic, partition: number): Earlier | undefined {
+  private startingPoint({ point, earlier }: CopiedTopic, partition: number): EarlierCopy | undefined {
     const entry = earlier?.partitions[partition];
     const before = entry && { entry, takenAtMs: earlier!.takenAtMs, isOwn: earlier!.isOwn };
     const resumed = this.checkpoints.of(point.topic.id, partition);
@@ -316,7 +320,7 @@ class BackupRun {
       const segments = partitions.flatMap((each) => each.segments);
       // A partition being reassigned has more replicas than the topic's replication factor.
       const fewest = point.topic.partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), 0x7fff);
-      const parts = await this.place.writePartitions(partitions, earlier?.parts);
+      const parts = await this.destination.writePartitions(partitions, earlier?.parts);
       const { name, id } = point.topic;
       const sizes = { partitionCount: partitions.length, sizeBytes: sizeOf(segments), segmentCount: segments.length };
       entries.push({ name, id, ...sizes, replicationFactor: fewest, configs: settings.own, parts });
@@ -325,26 +329,26 @@ class BackupRun {
   }
 
   private skipTopic(topic: string, reason: string): void {
-    this.isWhole = false;
+    this.isComplete = false;
     this.warnings.add(`topic ${topic} is left out: ${reason}`);
   }
 
-  private added(topicId: string, segment: SegmentEntry): void {
+  private onSegmentAdded(topicId: string, segment: SegmentEntry): void {
     this.earlier.add(topicId, segment);
     this.addedBytes += segment.sizeBytes;
     if (segment.checksums === null) this.fromTierBytes += segment.sizeBytes;
   }
 
-  private sawProducer(id: bigint): void {
+  private recordProducerId(id: bigint): void {
     if (id > this.highestProducerId) this.highestProducerId = id;
   }
 
   private async throttle(bytes: number): Promise<void> {
     this.options.progress(bytes);
-    await this.rateLimiter.acquire(bytes, (ms) => sleep(ms, undefined, { signal: this.reading.signal }));
+    await this.rateLimiter.acquire(bytes, (ms) => sleep(ms, undefined, { signal: this.readContext.signal }));
   }
 
   private retrying<T>(work: () => Promise<T>): Promise<T> {
-    return withRetries(work, { timeoutMs: retryTimeoutMs, signal: this.reading.signal });
+    return withRetries(work, { timeoutMs: retryTimeoutMs, signal: this.readContext.signal });
   }
 }

@@ -124,7 +124,7 @@ export function verify(id: string | undefined, flags: DestinationFlags, context:
 }
 
 /** Taking the lock would create a mistyped destination, and a daily prune would then appear to succeed. */
-async function refuseUnused({ objects }: BackupDestination): Promise<void> {
+async function requireExistingBackups({ objects }: BackupDestination): Promise<void> {
   for (const folder of Object.values(folders)) if ((await objects.list(folder, null)).objects.length > 0) return;
   throw new CommandError(`${objects.address} has no backup`);
 }
@@ -133,7 +133,7 @@ export function prune(flags: DestinationFlags, context: Context): Promise<void> 
   const { keepLast, keepDaily, keepWithin: keepWithinMs, remove = [], unpin = [] } = flags;
   const isDryRun = flags.dryRun === true;
   return withBackups(flags, context, async (place) => {
-    await refuseUnused(place);
+    await requireExistingBackups(place);
     using signals = new CommandSignals();
     const options = { keepLast, keepDaily, keepWithinMs, remove, unpin, isDryRun, signal: signals.signal };
     const pruned = await prunePlace(place, { ...options, note: (text) => note(context, text) }).catch((error) => {

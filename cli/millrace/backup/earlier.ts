@@ -27,14 +27,14 @@ export class EarlierBackups {
   groups: EarlierGroups | null = null;
   /** The last backup with the same selection of topics. */
   previous: Manifest | null = null;
-  private readonly place: BackupDestination;
+  private readonly destination: BackupDestination;
   private readonly note: (text: string) => void;
   /** By topic id, from the newest backup that has it. */
   private readonly topics = new Map<string, { readonly topic: TopicEntry; readonly takenAtMs: number }>();
   private readonly objectCounts = new Map<string, number>();
 
   constructor(place: BackupDestination, note: (text: string) => void) {
-    this.place = place;
+    this.destination = place;
     this.note = note;
   }
 
@@ -42,8 +42,8 @@ export class EarlierBackups {
    * Reads manifests back to the last backup with the same topic selection. A full backup uses them only for comparison.
    */
   async read(clusterId: string, selection: Manifest['selection'], isFull: boolean, isResumed: boolean): Promise<void> {
-    for (const id of (await this.place.backupIds()).slice(-maxManifests).reverse()) {
-      const manifest = await this.unlessDamaged(this.place.manifest(id));
+    for (const id of (await this.destination.backupIds()).slice(-maxManifests).reverse()) {
+      const manifest = await this.unlessDamaged(this.destination.manifest(id));
       if (manifest?.clusterId !== clusterId) continue;
       const { takenAtMs } = manifest;
       for (const topic of manifest.topics)
@@ -52,12 +52,12 @@ export class EarlierBackups {
       if (producerId > this.highestProducerId) this.highestProducerId = producerId;
       if (manifest.selection?.join() !== selection?.join()) continue;
       this.previous = manifest;
-      const part = isFull ? undefined : await this.unlessDamaged(this.place.groups(manifest));
+      const part = isFull ? undefined : await this.unlessDamaged(this.destination.groups(manifest));
       if (part !== undefined) this.groups = { manifest, part };
       break;
     }
     if (!isResumed && (isFull || this.topics.size === 0)) return;
-    for await (const { segment } of this.place.segments.list(null)) {
+    for await (const { segment } of this.destination.segments.list(null)) {
       const key = segment.topicId + segment.segmentId;
       this.objectCounts.set(key, (this.objectCounts.get(key) ?? 0) + 1);
     }
@@ -65,7 +65,7 @@ export class EarlierBackups {
 
   async topic(id: string): Promise<EarlierTopic | undefined> {
     const found = this.topics.get(id);
-    const partitions = found && (await this.unlessDamaged(this.place.partitions(found.topic)));
+    const partitions = found && (await this.unlessDamaged(this.destination.partitions(found.topic)));
     return found && partitions && { takenAtMs: found.takenAtMs, partitions, parts: found.topic.parts };
   }
 

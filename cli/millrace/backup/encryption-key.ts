@@ -34,7 +34,7 @@ export async function checkKey(place: BackupDestination): Promise<void> {
   // Check checkpoints too, or an interrupted first backup would lose its progress.
   const keys =
     manifests.length > 0 ? manifests : await Array.fromAsync(listAll(objects, folders.checkpoints), ({ key }) => key);
-  const starts = await Promise.all(keys.slice(-sampleCount).map((key) => startOf(place, key)));
+  const starts = await Promise.all(keys.slice(-sampleCount).map((key) => readEncryptionHeader(place, key)));
   const ids = starts.flatMap((start) => keyIdIn(start) ?? []);
   if (keyId !== null && ids.includes(keyId)) return;
   const backups = `The backups in ${objects.address}`;
@@ -48,7 +48,7 @@ export async function checkKey(place: BackupDestination): Promise<void> {
   }
 }
 
-async function startOf({ storedObjects }: BackupDestination, key: string): Promise<Buffer> {
+async function readEncryptionHeader({ storedObjects }: BackupDestination, key: string): Promise<Buffer> {
   try {
     const start = storedObjects.get(key, { startBytes: 0, endBytes: encryptionHeaderBytes });
     return Buffer.from(await readAll(start, encryptionHeaderBytes, key));

@@ -8,7 +8,7 @@ import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from '../.
 import type { TopicPoint } from './consistent-point.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';
 import { readSettings } from './settings.ts';
-import { LogTruncated, type Reading, StartMoved, StoredLog } from './stored-log.ts';
+import { type BackupReadContext, LogTruncated, StartMoved, StoredLog } from './stored-log.ts';
 
 const types = ['classic', 'consumer', 'streams', 'share'] as const;
 
@@ -18,27 +18,27 @@ export interface EarlierGroups {
 }
 
 export class GroupReader {
-  private readonly reading: Reading;
+  private readonly readContext: BackupReadContext;
 
   private readonly earlier: EarlierGroups | null;
   private replay = new OffsetReplay();
   private historyFromMs = 0;
   private log: TopicPoint | null = null;
   private listed: { name: string; type: GroupEntry['type'] }[] = [];
-  private shared: KnownOffset[] = [];
+  private shareOffsets: KnownOffset[] = [];
 
-  constructor(reading: Reading, earlier: EarlierGroups | null) {
-    this.reading = reading;
+  constructor(reading: BackupReadContext, earlier: EarlierGroups | null) {
+    this.readContext = reading;
     this.earlier = earlier;
   }
 
   /** Runs before the consistent point is taken, so that no share group's start offset exceeds it. */
   async readShareGroups(): Promise<void> {
-    const { client } = this.reading;
+    const { client } = this.readContext;
     this.listed = (await client.admin.listGroups()).visible.map(({ groupId, groupType }) => {
       return { name: groupId, type: types.find((type) => type === groupType.toLowerCase()) ?? 'classic' };
     });
-    this.shared = [];
+    this.shareOffsets = [];
     const names = this.listed.filter(({ type }) => type === 'share').map(({ name }) => name);
     await inParallel(names, requestsAtOnce, async (group) => {
       const request = { groups: [{ groupId: group, topics: null }] };
@@ -49,7 +49,7 @@ export class GroupReader {
           if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
           throwIfError(code, `share group ${group} in partition ${topic}-${partition}`);
           const state = { offset: Number(startOffset), leaderEpoch, metadata: '', timeMs: Date.now(), logOffset: -1 };
-          if (startOffset >= 0) this.shared.push({ group, topic, topicId, partition, ...state, history: [] });
+          if (startOffset >= 0) this.shareOffsets.push({ group, topic, topicId, partition, ...state, history: [] });
         }
       }
     });
@@ -60,7 +60,7 @@ export class GroupReader {
    */
   async readCommits(log: TopicPoint | null, takenAtMs: number): Promise<'truncated' | 'compacted' | null> {
     if (log === null) return null;
-    const logs = log.ends.map((_, partition) => new StoredLog(this.reading, log.topic, partition));
+    const logs = log.ends.map((_, partition) => new StoredLog(this.readContext, log.topic, partition));
     if (this.log === null) await this.resume(log, logs, takenAtMs);
     this.log = log;
     let isOvertaken = false;
@@ -87,7 +87,7 @@ export class GroupReader {
   private async resume({ topic }: TopicPoint, logs: readonly StoredLog[], takenAtMs: number): Promise<void> {
     const { manifest, part } = this.earlier ?? {};
     if (manifest === undefined || part?.resume?.topicId !== topic.id) return;
-    const settings = (await readSettings(this.reading.client, 'topic', [topic.name])).get(topic.name);
+    const settings = (await readSettings(this.readContext.client, 'topic', [topic.name])).get(topic.name);
     const isRecent = takenAtMs - manifest.takenAtMs < (settings?.deleteRetentionMs ?? 0);
     if (!isRecent || part.resume.partitions.length !== logs.length) return;
     const ids = new Map(manifest.topics.map(({ name, id }) => [name, id]));
@@ -105,7 +105,7 @@ export class GroupReader {
    * @param canResume false if a topic was omitted, because the next backup would then miss its offsets.
    */
   async finish(topics: readonly TopicPoint[], isOfAll: boolean, canResume: boolean): Promise<GroupsPart> {
-    const { client } = this.reading;
+    const { client } = this.readContext;
     const points = new Map(topics.map((each) => [each.topic.name, each]));
     const offsets = new Map<string, GroupOffset[]>();
     const endOf = ({ topic, topicId, partition }: Pick<KnownOffset, 'topic' | 'topicId' | 'partition'>) => {
@@ -153,7 +153,7 @@ export class GroupReader {
           offsets.map((each) => [`${ids.get(each.topic)} ${each.partition} ${name}`, each]),
         ),
     );
-    return this.shared.map((each) => {
+    return this.shareOffsets.map((each) => {
       const known = before.get(`${each.topicId} ${each.partition} ${each.group}`);
       if (known === undefined) return each;
       const { timeMs, offset } = known;

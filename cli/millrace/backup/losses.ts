@@ -1,7 +1,7 @@
 /** Detects when a backup holds less of a topic than its retention settings and the previous backup imply. Pure. */
 
 import type { PartitionEntry } from '../../../operations/backup/manifest.ts';
-import { some } from '../restore/notes.ts';
+import { abbreviateList } from '../restore/notes.ts';
 import type { SavedSettings } from './settings.ts';
 
 export interface ComparedTopic {
@@ -36,12 +36,12 @@ export function lossesOf({ name, settings, starts, partitions, earlier }: Compar
   }
   const warnings: string[] = [];
   if (unsaved.length > 0) {
-    warnings.push(`topic ${name}: offsets ${some(unsaved)} were deleted before any backup had copied them`);
+    warnings.push(`topic ${name}: offsets ${abbreviateList(unsaved)} were deleted before any backup had copied them`);
   }
   if (unexpired.length > 0) {
     const check = settings.isTiered ? ' and run `millrace remote check`' : '';
     warnings.push(
-      `topic ${name}: the log start has moved past offsets ${some(unexpired)}, which retention had not expired. ` +
+      `topic ${name}: the log start has moved past offsets ${abbreviateList(unexpired)}, which retention had not expired. ` +
         `Unless they were deleted on purpose, keep the earlier backups${check}`,
     );
   }

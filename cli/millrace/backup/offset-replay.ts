@@ -62,8 +62,11 @@ export class OffsetReplay {
   private deletedCount = 0;
   private readonly known = new Map<string, KnownOffset>();
   /** Open transactions, by partition and producer id. */
-  private readonly open = new Map<number, Map<bigint, { readonly from: LogPosition; readonly changes: Change[] }>>();
-  private readonly read = new Map<number, LogPosition>();
+  private readonly openTransactions = new Map<
+    number,
+    Map<bigint, { readonly from: LogPosition; readonly changes: Change[] }>
+  >();
+  private readonly readPositions = new Map<number, LogPosition>();
   private readonly maxHistory: number;
   private historyCount = 0;
 
@@ -78,23 +81,23 @@ export class OffsetReplay {
   /** Loads the state of an earlier backup. */
   load(offsets: Iterable<Omit<KnownOffset, 'history'>>, positions: readonly LogPosition[]): void {
     for (const each of offsets) this.known.set(keyOf(each.group, each.topic, each.partition), { ...each, history: [] });
-    for (const [partition, position] of positions.entries()) this.read.set(partition, position);
+    for (const [partition, position] of positions.entries()) this.readPositions.set(partition, position);
   }
 
   position(partition: number): LogPosition {
-    return this.read.get(partition) ?? { offset: 0, epoch: -1 };
+    return this.readPositions.get(partition) ?? { offset: 0, epoch: -1 };
   }
 
   /** Where a later replay must begin, to see the transactions that are open now. */
   resumePosition(partition: number): LogPosition {
-    return this.open.get(partition)?.values().next().value?.from ?? this.position(partition);
+    return this.openTransactions.get(partition)?.values().next().value?.from ?? this.position(partition);
   }
 
   /** Returns whether compaction has removed records among these batches. */
   replay(partition: number, batches: Uint8Array): boolean {
     let hasGaps = false;
-    const open = this.open.get(partition) ?? new Map<bigint, { from: LogPosition; changes: Change[] }>();
-    this.open.set(partition, open);
+    const open = this.openTransactions.get(partition) ?? new Map<bigint, { from: LogPosition; changes: Change[] }>();
+    this.openTransactions.set(partition, open);
     for (const batch of splitBatches(batches)) {
       const from = this.position(partition);
       const nextOffset = view.batchNextOffset(batch, 0);
@@ -102,7 +105,7 @@ export class OffsetReplay {
       const timeMs = view.batchMaxTimestamp(batch, 0);
       if (view.batchRecordCount(batch, 0) < nextOffset - from.offset) {
         hasGaps = true;
-        this.missesCommitsUntil(timeMs);
+        this.markIncompleteUntil(timeMs);
       }
       if (view.batchIsControl(batch, 0)) {
         const isCommit = readEndTransactionMarker(batch, 0)?.isAbort === false;
@@ -114,7 +117,7 @@ export class OffsetReplay {
         if (!open.has(producerId)) open.set(producerId, { from, changes: [] });
         for (const each of changesIn(partition, batch)) open.get(producerId)!.changes.push(each);
       } else for (const each of changesIn(partition, batch)) this.apply(each, null);
-      this.read.set(partition, { offset: nextOffset, epoch: view.batchPartitionLeaderEpoch(batch, 0) });
+      this.readPositions.set(partition, { offset: nextOffset, epoch: view.batchPartitionLeaderEpoch(batch, 0) });
     }
     return hasGaps;
   }
@@ -131,13 +134,17 @@ export class OffsetReplay {
     const isSame = before?.offset === value.offset;
     const commit =
       isSame || marker === null ? commitOf(isSame ? before : value) : commitBy(marker, change, value.offset);
-    if (before !== undefined && !isSame && (history.length === 0 || !this.isOneSpan(before.timeMs, commit.timeMs))) {
+    if (
+      before !== undefined &&
+      !isSame &&
+      (history.length === 0 || !this.isSameInterval(before.timeMs, commit.timeMs))
+    ) {
       history.push(commitOf(before));
       this.historyCount++;
     }
     this.known.set(key, { ...value, ...commit, history });
     // The first entry of each history always stays.
-    while (this.historyCount > this.maxHistory + this.known.size) this.thin();
+    while (this.historyCount > this.maxHistory + this.known.size) this.downsample();
   }
 
   /** A restore to an earlier time needs the commits of a group that has been deleted since. */
@@ -146,28 +153,28 @@ export class OffsetReplay {
     this.historyCount -= known.history.length;
     this.known.delete(key);
     const history = [...known.history, commitOf(known)];
-    if (this.deletedCount + history.length > this.maxHistory) this.missesCommitsUntil(deletedAtMs);
+    if (this.deletedCount + history.length > this.maxHistory) this.markIncompleteUntil(deletedAtMs);
     else {
       this.deletedCount += history.length;
       this.deleted.push({ group, topic, topicId, partition, history, deletedAtMs });
     }
   }
 
-  private missesCommitsUntil(timeMs: number): void {
+  private markIncompleteUntil(timeMs: number): void {
     this.incompleteUntilMs = Math.max(this.incompleteUntilMs ?? timeMs, timeMs);
   }
 
-  private isOneSpan(aMs: number, bMs: number): boolean {
+  private isSameInterval(aMs: number, bMs: number): boolean {
     const spanOf = (ms: number): number => Math.floor(Math.max(ms, 0) / this.stepMs);
     return this.stepMs > 0 && spanOf(aMs) === spanOf(bMs);
   }
 
-  private thin(): void {
+  private downsample(): void {
     this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);
     this.historyCount = 0;
     for (const [key, each] of this.known) {
       const history = each.history.filter(
-        ({ timeMs }, index, all) => index === 0 || !this.isOneSpan(timeMs, (all[index + 1] ?? each).timeMs),
+        ({ timeMs }, index, all) => index === 0 || !this.isSameInterval(timeMs, (all[index + 1] ?? each).timeMs),
       );
       this.known.set(key, { ...each, history });
       this.historyCount += history.length;

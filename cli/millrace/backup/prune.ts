@@ -29,7 +29,7 @@ export interface PruneOptions extends KeepRules {
   note(text: string): void;
 }
 
-export interface Pruned {
+export interface PruneResult {
   readonly removed: readonly string[];
   readonly keptCount: number;
   /** The backups retained only because they are pinned. */
@@ -54,7 +54,7 @@ export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: re
 }
 
 /** Throws CommandError, StoreError. */
-export async function prune(place: BackupDestination, options: PruneOptions): Promise<Pruned> {
+export async function prune(place: BackupDestination, options: PruneOptions): Promise<PruneResult> {
   const { objects } = place;
   const waiting = { onWait: options.note, ...(options.signal && { signal: options.signal }) };
   await using lock = options.isDryRun ? null : await Lock.take(objects, 'prune', undefined, waiting);

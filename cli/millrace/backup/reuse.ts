@@ -6,14 +6,14 @@ const longestBaseAgeMs = 7 * 86_400_000;
 /** This many trailing small segments are copied again as one. Otherwise frequent backups would create millions. */
 const maxSmallSegments = 32;
 
-export interface Earlier {
+export interface EarlierCopy {
   readonly entry: PartitionEntry;
   readonly takenAtMs: number;
   /** Whether it comes from an earlier round of the same backup. */
   readonly isOwn: boolean;
 }
 
-export interface Present {
+export interface CurrentLogState {
   readonly startOffset: number;
   readonly endOffset: number;
   readonly takenAtMs: number;
@@ -28,7 +28,7 @@ export const sizeOf = (segments: readonly SegmentEntry[]): number =>
   segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 
 /** Whether the copy of a compacted partition has doubled or is old, and so holds records that compaction has removed. */
-export function needsNewBase(entry: PartitionEntry, now: Present): boolean {
+export function needsNewBase(entry: PartitionEntry, now: CurrentLogState): boolean {
   if (!now.isCompacted) return false;
   const sizeBytes = sizeOf(entry.segments);
   if (sizeBytes > 2 * entry.base.sizeBytes + now.smallBytes) return true;
@@ -38,7 +38,11 @@ export function needsNewBase(entry: PartitionEntry, now: Present): boolean {
 /**
  * Excludes segments deleted by retention, segments beyond the end offset, and everything from the first missing one.
  */
-export function reusable(entry: PartitionEntry, now: Present, exists: (each: SegmentEntry) => boolean): SegmentEntry[] {
+export function reusable(
+  entry: PartitionEntry,
+  now: CurrentLogState,
+  exists: (each: SegmentEntry) => boolean,
+): SegmentEntry[] {
   const within = entry.segments.filter(({ endOffset }) => endOffset >= now.startOffset && endOffset < now.endOffset);
   const lost = within.findIndex((each) => !exists(each));
   const kept = lost < 0 ? within : within.slice(0, lost);

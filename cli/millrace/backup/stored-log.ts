@@ -40,7 +40,7 @@ export class StartMoved extends Error {
   }
 }
 
-export interface Reading {
+export interface BackupReadContext {
   readonly client: Client;
   readonly signal: AbortSignal;
   readonly fetchBytes: number;
@@ -52,12 +52,12 @@ export class StoredLog {
   readonly name: string;
   /** The highest value seen in any response. */
   highWatermark = -1;
-  private readonly reading: Reading;
+  private readonly context: BackupReadContext;
   private topic: KnownTopic;
   private readonly partition: number;
 
-  constructor(reading: Reading, topic: KnownTopic, partition: number) {
-    this.reading = reading;
+  constructor(reading: BackupReadContext, topic: KnownTopic, partition: number) {
+    this.context = reading;
     this.topic = topic;
     this.partition = partition;
     this.name = `${topic.name}-${partition}`;
@@ -74,18 +74,18 @@ export class StoredLog {
       const walk = walkStored(bytes);
       let lengthBytes = 0;
       while (next < endOffset && walk.next()) {
-        if (!isIntactStoredBatch(bytes, walk.at, checksum)) throw this.damaged(next);
-        if (isContradicted(bytes, walk.at, next, epoch)) throw this.damaged(next);
+        if (!isIntactStoredBatch(bytes, walk.at, checksum)) throw this.corruptionError(next);
+        if (isContradicted(bytes, walk.at, next, epoch)) throw this.corruptionError(next);
         header.open(bytes, walk.at, next);
-        if (next > offset && batchBaseOffset(header.bytes, header.at) < next) throw this.damaged(next);
+        if (next > offset && batchBaseOffset(header.bytes, header.at) < next) throw this.corruptionError(next);
         const isWithin = batchBaseOffset(header.bytes, header.at) < endOffset;
-        if (batchNextOffset(header.bytes, header.at) <= next) throw this.damaged(next);
+        if (batchNextOffset(header.bytes, header.at) <= next) throw this.corruptionError(next);
         if (isWithin) lengthBytes = walk.at + walk.sizeBytes;
         next = batchNextOffset(header.bytes, header.at);
         epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
       }
-      if (walk.stopped !== null && lengthBytes === 0) throw this.damaged(next);
-      await this.reading.throttle(lengthBytes);
+      if (walk.stopped !== null && lengthBytes === 0) throw this.corruptionError(next);
+      await this.context.throttle(lengthBytes);
       // A view would keep the whole response in memory.
       const isSmall = 2 * lengthBytes < bytes.length;
       if (lengthBytes > 0) yield isSmall ? Buffer.copyBytesFrom(bytes, 0, lengthBytes) : bytes.subarray(0, lengthBytes);
@@ -95,10 +95,10 @@ export class StoredLog {
   /** Whether the leader's log has not diverged from a log that ends at `endOffset` in this epoch. */
   agrees(epoch: number, endOffset: number): Promise<boolean> {
     if (epoch < 0) return Promise.resolve(true);
-    return this.askLeader(async (node, currentLeaderEpoch) => {
+    return this.callLeader(async (node, currentLeaderEpoch) => {
       const partitions = [{ partition: this.partition, currentLeaderEpoch, leaderEpoch: epoch }];
       const request = { replicaId: readerId.consumer, topics: [{ topic: this.topic.name, partitions }] };
-      const response = await this.reading.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
+      const response = await this.context.client.call(apiKey.OffsetForLeaderEpoch, request, { node, timeoutMs: 5000 });
       const end = response.topics[0]?.partitions[0];
       if (end === undefined) return null;
       throwIfError(end.errorCode, `partition ${this.name}`);
@@ -107,9 +107,9 @@ export class StoredLog {
   }
 
   private fetch(offset: number, lastFetchedEpoch: number, endOffset: number): Promise<Uint8Array> {
-    const { client, fetchBytes } = this.reading;
+    const { client, fetchBytes } = this.context;
     const { partition, topic } = this;
-    return this.askLeader(async (node, currentLeaderEpoch) => {
+    return this.callLeader(async (node, currentLeaderEpoch) => {
       const place = { partition, currentLeaderEpoch, lastFetchedEpoch, fetchOffset: BigInt(offset) };
       const topics = [{ topicId: topic.id, partitions: [{ ...place, partitionMaxBytes: fetchBytes }] }];
       const request = {
@@ -145,8 +145,8 @@ export class StoredLog {
    * Any replica serves this reader, but the node and epoch come from the same metadata response, so a node that accepts
    * the epoch is the leader. Retries if `ask` returns null.
    */
-  private askLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
-    const { signal } = this.reading;
+  private callLeader<T>(ask: (node: number, epoch: number) => Promise<T | null>): Promise<T> {
+    const { signal } = this.context;
     return withRetries(
       async (isRetry) => {
         signal.throwIfAborted();
@@ -162,12 +162,12 @@ export class StoredLog {
   }
 
   private async refresh(): Promise<void> {
-    const now = await this.reading.client.admin.findTopic(this.topic.name);
+    const now = await this.context.client.admin.findTopic(this.topic.name);
     if (now?.id !== this.topic.id) throw new TopicGone();
     this.topic = now;
   }
 
-  private damaged(offset: number): CommandError {
+  private corruptionError(offset: number): CommandError {
     const node = this.topic.partitions[this.partition]?.leader;
     return new CommandError(`Node ${node} has a damaged batch in partition ${this.name} at offset ${offset}`);
   }

@@ -8,28 +8,28 @@ import { checkSegment } from './check-segment.ts';
 
 const segmentsAtOnce = 4;
 
-export interface Verified {
+export interface VerifyResult {
   readonly segmentCount: number;
   readonly sizeBytes: number;
   readonly faults: readonly string[];
 }
 
 export class Verifier {
-  private readonly place: BackupDestination;
+  private readonly destination: BackupDestination;
   private readonly progress: (bytes: number) => void;
   /** The defect of each checked segment, or null. */
   private readonly checked = new Map<string, string | null>();
-  private faults: string[] = [];
+  private problems: string[] = [];
 
   constructor(place: BackupDestination, progress: (bytes: number) => void) {
-    this.place = place;
+    this.destination = place;
     this.progress = progress;
   }
 
   /** Throws StoreError if the store is unavailable. */
-  async verify(id: string): Promise<Verified> {
-    this.faults = [];
-    const manifest = await this.unlessDamaged(this.place.manifest(id));
+  async verify(id: string): Promise<VerifyResult> {
+    this.problems = [];
+    const manifest = await this.unlessDamaged(this.destination.manifest(id));
     const topics = manifest?.topics ?? [];
     const ends = new Map<string, readonly number[]>();
     for (const topic of topics) ends.set(topic.name, await this.verifyTopic(topic));
@@ -37,34 +37,34 @@ export class Verifier {
     return {
       segmentCount: topics.reduce((sum, { segmentCount }) => sum + segmentCount, 0),
       sizeBytes: topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-      faults: this.faults,
+      faults: this.problems,
     };
   }
 
   /** Returns the partitions' end offsets. Reading the part has already checked that the segments are contiguous. */
   private async verifyTopic(topic: TopicEntry): Promise<number[]> {
-    const partitions = (await this.unlessDamaged(this.place.partitions(topic))) ?? [];
+    const partitions = (await this.unlessDamaged(this.destination.partitions(topic))) ?? [];
     const all = partitions.flatMap(({ partition, segments }) => segments.map((entry) => ({ partition, entry })));
     await inParallel(all, segmentsAtOnce, async ({ partition, entry }) => {
       const key = topic.id + entry.segmentId;
       if (!this.checked.has(key)) {
         const stored = storedSegment(topic, partition, entry);
-        this.checked.set(key, await checkSegment(this.place.segments, stored, entry, this.progress));
+        this.checked.set(key, await checkSegment(this.destination.segments, stored, entry, this.progress));
       }
       const fault = this.checked.get(key);
       if (fault)
-        this.faults.push(`${topic.name}-${partition}, offsets ${entry.startOffset} to ${entry.endOffset}: ${fault}`);
+        this.problems.push(`${topic.name}-${partition}, offsets ${entry.startOffset} to ${entry.endOffset}: ${fault}`);
     });
     return partitions.map(({ endOffset }) => endOffset);
   }
 
   private async verifyRest(manifest: Manifest, ends: ReadonlyMap<string, readonly number[]>): Promise<void> {
-    await this.unlessDamaged(this.place.access(manifest));
-    for (const { name, offsets } of (await this.unlessDamaged(this.place.groups(manifest)))?.groups ?? []) {
+    await this.unlessDamaged(this.destination.access(manifest));
+    for (const { name, offsets } of (await this.unlessDamaged(this.destination.groups(manifest)))?.groups ?? []) {
       for (const { topic, partition, offset } of offsets) {
         const end = ends.get(topic)?.[partition] ?? offset;
         if (offset > end)
-          this.faults.push(`group ${name} is at ${offset} in ${topic}-${partition}, which ends at ${end}`);
+          this.problems.push(`group ${name} is at ${offset} in ${topic}-${partition}, which ends at ${end}`);
       }
     }
   }
@@ -74,7 +74,7 @@ export class Verifier {
       return await reading;
     } catch (error) {
       if (!(error instanceof DamagedBackup)) throw error;
-      this.faults.push(error.message);
+      this.problems.push(error.message);
       return undefined;
     }
   }

@@ -9,14 +9,14 @@ import type { Client } from '../../../client/client.ts';
 import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { deniedTopics, deniedTransactionalIds } from '../../../client/listing.ts';
 import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { isBrokersTopic } from '../../../engine/metadata/image/states.ts';
+import { isSystemTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
-import { some } from '../restore/notes.ts';
+import { abbreviateList } from '../restore/notes.ts';
 import { topicPattern } from './topic-patterns.ts';
 
-export interface Hidden {
+export interface HiddenResources {
   /** Selected topics that are known to be omitted. */
   readonly topics: readonly string[];
   /** For the manifest. */
@@ -24,7 +24,7 @@ export interface Hidden {
 }
 
 /** Throws KafkaError. */
-export async function findHidden(client: Client, selection: readonly string[] | null): Promise<Hidden> {
+export async function findHidden(client: Client, selection: readonly string[] | null): Promise<HiddenResources> {
   const acls = await describeAcls(client).catch((error: unknown) => {
     if (error instanceof KafkaError && error.code === errorCode.CLUSTER_AUTHORIZATION_FAILED) return 'denied' as const;
     throw error;
@@ -50,7 +50,7 @@ export async function findHidden(client: Client, selection: readonly string[] | 
     topics = denied.filter((name) => !name.includes(unused));
     const open = denied.filter((name) => name.includes(unused)).map((name) => name.replaceAll(unused, '*'));
     if (open.length > 0)
-      warnings.push(`topics that match ${some(open)} may be left out: the user may not describe them all`);
+      warnings.push(`topics that match ${abbreviateList(open)} may be left out: the user may not describe them all`);
     // Describe on the cluster would list all groups.
     if (await isGroupDenied(client, unused)) {
       warnings.push('share groups and the types of groups may be left out: the user may not describe all groups');
@@ -61,7 +61,7 @@ export async function findHidden(client: Client, selection: readonly string[] | 
     topics = await deniedTopics(client, wanted);
   }
   if (topics.length > 0)
-    warnings.unshift(`these topics are left out, because the user may not describe them: ${some(topics)}`);
+    warnings.unshift(`these topics are left out, because the user may not describe them: ${abbreviateList(topics)}`);
   if (await isTransactionDenied(client, probes(aclResource.TransactionalId))) {
     warnings.push('a transaction may be included only in part: the user may not describe all transactional IDs');
   }
@@ -76,7 +76,7 @@ async function hostedTopics(client: Client): Promise<string[]> {
     throwIfError(response.errorCode, 'DescribeLogDirs');
     for (const { topics } of response.results) for (const { name } of topics) names.add(name);
   }
-  return [...names].filter((name) => !isBrokersTopic(name));
+  return [...names].filter((name) => !isSystemTopic(name));
 }
 
 /** Any broker will do, because authorization precedes the coordinator check. */

@@ -1,7 +1,7 @@
 /** Shows what a run is doing, and records its time series. */
 import type { Writable } from 'node:stream';
 import { printable } from '../context.ts';
-import { show } from './results/figures.ts';
+import { formatNumber } from './results/figures.ts';
 import type { Figures, TimelineSample } from './results/report.ts';
 import { labelOf } from './results/tables.ts';
 
@@ -34,7 +34,7 @@ export class Monitor implements Disposable {
       lastMs = nowMs;
       const live = figures
         .filter(([, value]) => value > 0)
-        .map(([figure, value]) => `${labelOf(figure).replace(/^.*, | records(?=\/s)/g, '')} ${show(value)}`);
+        .map(([figure, value]) => `${labelOf(figure).replace(/^.*, | records(?=\/s)/g, '')} ${formatNumber(value)}`);
       this.draw([`${Math.round((nowMs - startMs) / 1000)} s`, this.text, ...live].join(' · '));
     }, sampleEveryMs);
   }

@@ -23,7 +23,7 @@ export interface ReportOutput {
 export function baseFor(out: string | false | undefined): string | null {
   if (out === false) return null;
   if (out !== undefined) {
-    writing(dirname(out), () => {
+    writeOrFail(dirname(out), () => {
       mkdirSync(dirname(out), { recursive: true });
       accessSync(dirname(out), constants.W_OK);
     });
@@ -44,8 +44,8 @@ export function present(
   const tell = (line: string) => context.streams.stderr.write(`${line}\n`);
   try {
     if (base !== null) {
-      writing(`${base}.json`, (path) => writeFileSync(path, `${JSON.stringify(report)}\n`));
-      writing(`${base}.html`, (path) => writeFileSync(path, pageOf(report, significance)));
+      writeOrFail(`${base}.json`, (path) => writeFileSync(path, `${JSON.stringify(report)}\n`));
+      writeOrFail(`${base}.html`, (path) => writeFileSync(path, pageOf(report, significance)));
     }
     if (charts !== undefined) writeCharts(report, charts);
   } finally {
@@ -57,7 +57,7 @@ export function present(
 }
 
 function writeCharts(report: BenchReport, directory: string): void {
-  writing(directory, (path) => mkdirSync(path, { recursive: true }));
+  writeOrFail(directory, (path) => mkdirSync(path, { recursive: true }));
   const names = new Set<string>();
   for (const { title, svg } of renderCharts(report)) {
     const words =
@@ -68,11 +68,11 @@ function writeCharts(report: BenchReport, directory: string): void {
     const name = words.join('-').slice(0, 100);
     const unique = names.has(name) ? `${name}-${names.size}` : name;
     names.add(unique);
-    writing(join(directory, `${unique}.svg`), (path) => writeFileSync(path, svg));
+    writeOrFail(join(directory, `${unique}.svg`), (path) => writeFileSync(path, svg));
   }
 }
 
-function writing(path: string, write: (path: string) => unknown): void {
+function writeOrFail(path: string, write: (path: string) => unknown): void {
   try {
     write(path);
   } catch (error) {

@@ -95,7 +95,7 @@ export class Session {
   }
 
   /** Replaces the benchmark's own nodes with empty ones. */
-  async renewLocal(): Promise<void> {
+  async recreateLocalNodes(): Promise<void> {
     for (const [index, { client, local }] of this.targets.entries()) {
       if (local === null) continue;
       await client.close();

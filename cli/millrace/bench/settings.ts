@@ -43,7 +43,7 @@ export function workloadOf(flags: WorkloadFlags & TimingFlags, base: Partial<Wor
   };
   const clients = Math.max(defaultWorkload.producers, threadsOf(flags));
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-  return checked({ ...defaultWorkload, producers: clients, consumers: clients, ...base, ...defined }, flags);
+  return validateWorkload({ ...defaultWorkload, producers: clients, consumers: clients, ...base, ...defined }, flags);
 }
 
 function payloadOf(kind: string | undefined): Partial<Workload> {
@@ -66,7 +66,7 @@ function linesOf(path: string): Partial<Workload> {
   return { payload: { randomShare: null, lines }, recordBytes };
 }
 
-function checked(workload: Workload, { recordSize }: WorkloadFlags): Workload {
+function validateWorkload(workload: Workload, { recordSize }: WorkloadFlags): Workload {
   const { isIdempotent, payload, producers, consumers, subscriptions } = workload;
   const fixed = Object.entries(fixedConfigs).find(([key, value]) => (workload.topicConfigs[key] ?? value) !== value);
   const faults = [

@@ -80,7 +80,7 @@ function newKeys(): Keys {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' });
 }
 
-interface Issued {
+interface CertificateSpec {
   readonly subject: string;
   readonly issuer: Uint8Array;
   readonly keys: Keys;
@@ -89,7 +89,7 @@ interface Issued {
 }
 
 function issue(
-  { subject, issuer, keys, signer, days: count }: Issued,
+  { subject, issuer, keys, signer, days: count }: CertificateSpec,
   extensionsOf: (keyId: Uint8Array) => readonly Uint8Array[],
 ): Credentials {
   const now = Date.now();

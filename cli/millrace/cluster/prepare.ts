@@ -19,7 +19,7 @@ import {
 } from './layout.ts';
 
 /** Settings that are fixed once the cluster has data. They are stored in `cluster.json`. */
-export interface ClusterFacts {
+export interface ClusterInfo {
   readonly clusterId: string;
   readonly shape: ClusterShape;
   /** The ids of the controllers' directories, by node id. */
@@ -56,8 +56,8 @@ export async function prepareCluster(options: PrepareOptions): Promise<PreparedC
   const path = join(directory, factsFile);
   if (options.clean) await removeCluster(directory, path);
   mkdirSync(directory, { recursive: true });
-  const old = existsSync(path) ? readFacts(path) : null;
-  const facts = old === null ? newFacts(options.asked) : unchanged(old, options.asked, directory);
+  const old = existsSync(path) ? readClusterInfo(path) : null;
+  const facts = old === null ? newClusterInfo(options.asked) : requireSameShape(old, options.asked, directory);
   // Written before anything is formatted, so that the next start can complete an interrupted formatting.
   writeFileSync(`${path}.new`, `${JSON.stringify(facts, null, 2)}\n`);
   renameSync(`${path}.new`, path);
@@ -70,7 +70,7 @@ export async function prepareCluster(options: PrepareOptions): Promise<PreparedC
 async function prepareNode(
   node: LocalNode,
   nodes: readonly LocalNode[],
-  facts: ClusterFacts,
+  facts: ClusterInfo,
   options: PrepareOptions,
 ): Promise<PreparedNode> {
   const name = `node-${node.nodeId}`;
@@ -108,7 +108,7 @@ export async function formatNode(
 async function removeCluster(directory: string, facts: string): Promise<void> {
   if (!existsSync(directory)) return;
   if (!existsSync(facts)) throw new CommandError(`${directory} contains no ${factsFile}, so it was not removed`);
-  const nodes = layOut(readFacts(facts).shape).map(({ nodeId }) => join(directory, `node-${nodeId}`));
+  const nodes = layOut(readClusterInfo(facts).shape).map(({ nodeId }) => join(directory, `node-${nodeId}`));
   const locks = await lockDirectories(nodes.filter((node) => existsSync(node))).catch((error: unknown) => {
     if (!(error instanceof DirectoryLockError)) throw error;
     throw new CommandError(`${error.message}: it was not removed`);
@@ -117,7 +117,7 @@ async function removeCluster(directory: string, facts: string): Promise<void> {
   for (const lock of locks) await lock.release();
 }
 
-function newFacts(asked: Partial<ClusterShape>): ClusterFacts {
+function newClusterInfo(asked: Partial<ClusterShape>): ClusterInfo {
   const shape = { ...defaults, ...asked };
   if (shape.brokers + shape.controllers > clusterLimits.nodes) {
     throw new CommandError(`more than ${clusterLimits.nodes} nodes`);
@@ -128,9 +128,9 @@ function newFacts(asked: Partial<ClusterShape>): ClusterFacts {
   return { clusterId: randomUuid(random), shape, directoryIds: Object.fromEntries(directoryIds) };
 }
 
-function readFacts(path: string): ClusterFacts {
+function readClusterInfo(path: string): ClusterInfo {
   try {
-    const facts = JSON.parse(readFileSync(path, 'utf8')) as ClusterFacts;
+    const facts = JSON.parse(readFileSync(path, 'utf8')) as ClusterInfo;
     const numbers = [facts.shape.brokers, facts.shape.controllers, facts.shape.basePort];
     if (!numbers.every((value) => Number.isSafeInteger(value) && value >= 0 && value < 65_536)) {
       throw new Error('the saved settings are not numbers');
@@ -142,7 +142,7 @@ function readFacts(path: string): ClusterFacts {
   }
 }
 
-function unchanged(facts: ClusterFacts, asked: Partial<ClusterShape>, directory: string): ClusterFacts {
+function requireSameShape(facts: ClusterInfo, asked: Partial<ClusterShape>, directory: string): ClusterInfo {
   const flags = { brokers: '--nodes', controllers: '--controllers', basePort: '--base-port' } as const;
   for (const key of ['brokers', 'controllers', 'basePort'] as const) {
     const value = asked[key];

@@ -62,7 +62,7 @@ export class ClusterProcesses {
     for (const isBroker of [true, false]) {
       const children = [...this.children].filter(([node]) => node.isBroker === isBroker).map(([, child]) => child);
       for (const child of children) child.signal('SIGTERM');
-      statuses.push(...(await this.endOf(children)));
+      statuses.push(...(await this.waitForExit(children)));
     }
     const isClean = statuses.every((status) => status === 0);
     this.run.say(isClean ? 'all nodes stopped' : 'not all nodes stopped cleanly');
@@ -73,7 +73,7 @@ export class ClusterProcesses {
     for (const child of this.children.values()) child.signal('SIGKILL');
   }
 
-  private async endOf(children: readonly NodeChild[]): Promise<(number | null)[]> {
+  private async waitForExit(children: readonly NodeChild[]): Promise<(number | null)[]> {
     const all = Promise.all(children.map(({ ended }) => ended));
     const timer = new AbortController();
     const late = sleep(this.run.stopTimeoutMs, null, { signal: timer.signal }).catch(() => null);

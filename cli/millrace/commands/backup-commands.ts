@@ -21,7 +21,7 @@ function parseListener(text: string): { host: string; port: number } {
   return { host, port: wholeNumber(1, 65_535)(port!) };
 }
 
-const words = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(',')];
+const parseList = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(',')];
 
 export function keyFileOption(): Option {
   const description = 'the encryption key of the backups: 32 random bytes in base64 or hex';
@@ -87,8 +87,8 @@ export function addMaintenance(backup: Command, context: Context): void {
     .option('--keep-last <count>', 'keep this many of the latest backups', wholeNumber(1))
     .option('--keep-within <duration>', 'keep backups newer than this, such as 48h or 7d', parseRetention)
     .option('--keep-daily <count>', 'keep the last backup of each day, for this many days', wholeNumber(1))
-    .option('--remove <ids>', 'delete these backups regardless of the --keep options', words)
-    .option('--unpin <pins>', 'remove these pins, once no restored cluster reads from their backups', words)
+    .option('--remove <ids>', 'delete these backups regardless of the --keep options', parseList)
+    .option('--unpin <pins>', 'remove these pins, once no restored cluster reads from their backups', parseList)
     .option('--dry-run', 'show what would be deleted, without deleting it')
     .action(async (_options: object, command: Command) => {
       await (await load()).prune(flagsOf(command), context);

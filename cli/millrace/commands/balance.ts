@@ -22,7 +22,7 @@ function parseIds(text: string, earlier: readonly number[] = []): number[] {
   return [...earlier, ...text.split(',').map((id) => wholeNumber(0)(id.trim()))];
 }
 
-function withMeasuring(command: Command, sampleSeconds: number): Command {
+function withPlanOptions(command: Command, sampleSeconds: number): Command {
   const throttle = new Option('--throttle <bytes>', 'the replication throttle of each broker, in bytes per second');
   return command
     .addOption(throttle.argParser(parseRate).default(50e6, '50MB'))
@@ -35,9 +35,9 @@ function withMeasuring(command: Command, sampleSeconds: number): Command {
 }
 
 /** The options of every command that moves partitions. */
-export function withMoving(command: Command, sampleSeconds = 10): Command {
+export function withMoveOptions(command: Command, sampleSeconds = 10): Command {
   const help = 'throttle, then cancel, reassignments while a broker takes longer than this to respond';
-  withMeasuring(command, sampleSeconds).option(
+  withPlanOptions(command, sampleSeconds).option(
     '--max-response-time <ms>',
     help,
     durationMs('ms', 1, 0x7fff_ffff),
@@ -59,7 +59,7 @@ export function addBalance(program: Command, context: Context): void {
   const log = (text: string): void => say(text.replace(/^/gm, `${new Date().toISOString()} `));
   const without = ['--without <ids>', 'a comma-separated list of brokers to drain', parseIds] as const;
 
-  withTolerance(withMeasuring(balance.command('plan'), 10))
+  withTolerance(withPlanOptions(balance.command('plan'), 10))
     .description('show the proposed reassignments and their reasons, without executing them')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
@@ -79,7 +79,7 @@ export function addBalance(program: Command, context: Context): void {
       }),
     );
 
-  withTolerance(withMoving(balance.command('run')))
+  withTolerance(withMoveOptions(balance.command('run')))
     .description('plan and execute reassignments; Ctrl-C stops, and the same command resumes')
     .option(...without)
     .action((flags: MoveFlags, command: Command) =>
@@ -91,7 +91,7 @@ export function addBalance(program: Command, context: Context): void {
       ),
     );
 
-  withTolerance(withMoving(balance.command('auto'), 60))
+  withTolerance(withMoveOptions(balance.command('auto'), 60))
     .description('balance the cluster continuously until stopped')
     .option('--every <seconds>', 'the interval between checks', durationIn('s', 1, daySeconds), 300)
     .action((flags: MoveFlags & { readonly every: number }, command: Command) =>

@@ -44,7 +44,7 @@ export function addConfig(program: Command, context: Context): void {
         const settings = await describe(client, resource);
         context.print(rowsOf(settings, options.all === true), format);
         const given = (options.set ?? []).map((each) => keyAndValue(each)[0]);
-        const warnings = [...unknownAmong(given, settings), ...deadLetterWarnings(resource, settings)];
+        const warnings = [...unknownKeys(given, settings), ...deadLetterWarnings(resource, settings)];
         for (const warning of warnings) context.streams.stderr.write(`${warning}\n`);
       });
     });
@@ -86,7 +86,7 @@ function rowsOf(settings: readonly DescribeConfigsResourceResult[], withDefaults
 }
 
 /** Brokers store unknown configs instead of rejecting them. */
-function unknownAmong(given: readonly string[], settings: readonly DescribeConfigsResourceResult[]): string[] {
+function unknownKeys(given: readonly string[], settings: readonly DescribeConfigsResourceResult[]): string[] {
   const known = settings.filter(({ configType }) => configType !== unknownType).map(({ name }) => name);
   return settings
     .filter(({ name, configType }) => configType === unknownType && given.includes(name))

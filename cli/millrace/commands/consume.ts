@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
-import type { IsolationLevel, Place } from '../../../client/list-offsets.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { IsolationLevel, OffsetSpec } from '../../../client/list-offsets.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import type { RecordReader } from '../../../client/reader.ts';
 import { ByteOutput } from '../../kit/byte-output.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -53,7 +53,7 @@ async function consume(
   const interrupt = (): void => stop.abort();
   process.once('SIGINT', interrupt);
   try {
-    const ends = options.follow === true ? null : await endsOf(client, topic, isolationOf(options));
+    const ends = options.follow === true ? null : await endOffsets(client, topic, isolationOf(options));
     let left = options.count ?? Number.POSITIVE_INFINITY;
     const lateMs = performance.now() + slowGroupMs;
     let isTold = options.group === undefined;
@@ -82,7 +82,7 @@ async function openReader(client: Client, topic: string, options: ConsumeOptions
   if (partition !== undefined && !partitions.some((each) => each.partition === partition)) {
     throw new CommandError(`${topic} has no partition ${partition}: it has 0 to ${partitions.length - 1}`);
   }
-  const place = placeOf(start);
+  const place = parseStartPosition(start);
   if (group !== undefined) {
     if (typeof place === 'number')
       throw new CommandError('--group resumes from its committed offsets, so --from cannot be an offset');
@@ -94,7 +94,7 @@ async function openReader(client: Client, topic: string, options: ConsumeOptions
 }
 
 /** Throws CommandError. */
-export function placeOf(text: string): Place | number {
+export function parseStartPosition(text: string): OffsetSpec | number {
   if (text === 'earliest' || text === 'latest') return text;
   if (/^\d+$/.test(text)) return Number(text);
   const timestampMs = Date.parse(text);
@@ -108,7 +108,11 @@ function isolationOf({ committed }: ConsumeOptions): IsolationLevel {
   return committed === true ? 'read_committed' : 'read_uncommitted';
 }
 
-async function endsOf(client: Client, topic: string, isolation: IsolationLevel): Promise<ReadonlyMap<number, number>> {
+async function endOffsets(
+  client: Client,
+  topic: string,
+  isolation: IsolationLevel,
+): Promise<ReadonlyMap<number, number>> {
   const { partitions } = await client.admin.topic(topic);
   const requests = partitions.map(({ partition }) => ({ topic, partition, at: 'latest' as const }));
   return new Map((await client.admin.offsets(requests, isolation)).map(({ partition, offset }) => [partition, offset]));
@@ -120,7 +124,7 @@ function hasReached(reader: RecordReader, ends: ReadonlyMap<number, number>): bo
   return positions.every(({ partition, offset }) => offset >= (ends.get(partition) ?? 0));
 }
 
-type Encode = (record: ReadRecord) => readonly Uint8Array[];
+type Encode = (record: ConsumerRecord) => readonly Uint8Array[];
 
 const newline = Buffer.from('\n');
 const tab = Buffer.from('\t');

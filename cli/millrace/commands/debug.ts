@@ -4,7 +4,7 @@ import { CommandError, SettingsError } from '../../kit/command-error.ts';
 import { type Context, cellText, collect } from '../context.ts';
 import { Bundle } from '../debug-bundle/bundle.ts';
 import { addCluster, addPages } from '../debug-bundle/cluster-parts.ts';
-import { addNodeFiles, logTail, machineFacts } from '../debug-bundle/local-parts.ts';
+import { addNodeFiles, logTail, machineInfo } from '../debug-bundle/local-parts.ts';
 
 interface BundleOptions {
   readonly out?: string;
@@ -66,7 +66,7 @@ function create(path: string): number {
 async function gather(options: BundleOptions, command: Command, context: Context): Promise<Bundle> {
   const { config = [], log = [], metrics = [] } = options;
   const bundle = new Bundle();
-  await bundle.add('machine.json', machineFacts);
+  await bundle.add('machine.json', machineInfo);
   for (const [at, file] of config.entries()) await addNodeFiles(bundle, `config-${at + 1}`, file);
   for (const [at, file] of log.entries()) await bundle.add(`log-${at + 1}.txt`, () => logTail(file));
   await Promise.all(metrics.map((url, at) => addPages(bundle, `metrics-${at + 1}`, () => url)));

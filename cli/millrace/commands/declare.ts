@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { clusterLease } from '../../../operations/lease/cluster-lease.ts';
 import { thisProcess } from '../../../operations/lease/holder.ts';
-import { linesTo } from '../../kit/say.ts';
+import { linePrinter } from '../../kit/print-line.ts';
 import type { Context } from '../context.ts';
 import type { ApplyOptions } from '../declare/apply.ts';
 
@@ -29,7 +29,7 @@ export function addDeclare(program: Command, context: Context): void {
         holder: thisProcess('apply'),
         waitMs: null,
         signal: new AbortController().signal,
-        say: linesTo(context.streams.stderr),
+        say: linePrinter(context.streams.stderr),
       };
       await context.withClient(command, (client, options) =>
         apply(declared, client, options as ApplyOptions, context, clusterLease(client, request)),

@@ -3,12 +3,12 @@ import { NoResponse, throwIfError } from '../../../client/errors.ts';
 import { directoryCondition } from '../../../engine/base/directory-health.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { sizeText } from '../../../operations/size-text.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 
 const timeoutMs = 10_000;
 
 /** Log directories that are full or hung. */
-export async function unwritableDirectories(client: Client): Promise<Obstacle[]> {
+export async function unwritableDirectories(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   const found = brokers.map(({ nodeId }) =>
     directoriesOf(client, nodeId).catch((error: unknown) => {
@@ -19,7 +19,7 @@ export async function unwritableDirectories(client: Client): Promise<Obstacle[]>
   return (await Promise.all(found)).flat();
 }
 
-async function directoriesOf(client: Client, node: number): Promise<Obstacle[]> {
+async function directoriesOf(client: Client, node: number): Promise<Diagnostic[]> {
   const response = await client.call(apiKey.DescribeLogDirs, { topics: [] }, { node, timeoutMs });
   throwIfError(response.errorCode, 'DescribeLogDirs');
   return response.results.flatMap(({ logDir, usableBytes, health }) => {

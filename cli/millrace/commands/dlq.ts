@@ -4,7 +4,12 @@ import type { Client } from '../../../client/client.ts';
 import type { DeadLetterPosition } from '../../../client/dead-letter-format.ts';
 import { replaysTopic } from '../../../client/dead-letter-notes.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
-import { type DeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '../../../client/dead-letters.ts';
+import {
+  type ConsumedDeadLetter,
+  deadLetterTopics,
+  listDeadLetters,
+  readDeadLetter,
+} from '../../../client/dead-letters.ts';
 import { deniedTopics, listingGaps } from '../../../client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
@@ -46,7 +51,7 @@ export function addDlq(program: Command, context: Context): void {
     .option('-n, --limit <count>', 'the maximum number of dead letters to list', wholeNumber(1), 100)
     .option('--from <partition:offset>', 'start at this dead letter')
     .action(async (topic: string | undefined, options: ListOptions, command: Command) => {
-      const from = options.from === undefined ? undefined : placeOf(options.from);
+      const from = options.from === undefined ? undefined : parsePosition(options.from);
       await context.withClient(command, async (client, { format }) => {
         if (topic === undefined) return listTopics(client, format, context);
         const { letters, next } = await listDeadLetters(client, topic, { ...options, from });
@@ -57,7 +62,7 @@ export function addDlq(program: Command, context: Context): void {
         if ((await deniedTopics(client, [replaysTopic])).length > 0) {
           context.reportGaps([`Replays are not shown, because you are not authorized to describe ${replaysTopic}.`]);
         }
-        if (next !== null) context.streams.stderr.write(`there are more: --from ${placeText(next)}\n`);
+        if (next !== null) context.streams.stderr.write(`there are more: --from ${positionText(next)}\n`);
       });
     });
 
@@ -65,7 +70,7 @@ export function addDlq(program: Command, context: Context): void {
     .command('show <topic> <partition:offset>')
     .description('show a dead letter and its record, which is fetched from the source topic if it was not copied')
     .action(async (topic: string, text: string, _options: object, command: Command) => {
-      const place = placeOf(text);
+      const place = parsePosition(text);
       await context.withClient(command, (client, { format }) => show(client, topic, place, format, context));
     });
 
@@ -81,7 +86,7 @@ export function addDlq(program: Command, context: Context): void {
     .action(async (topic: string, places: string[], options: ReplayOptions, command: Command) => {
       if (places.length > 0 === (options.all === true))
         throw new CommandError('specify either individual dead letters or --all');
-      const only = options.all === true ? undefined : places.map(placeOf);
+      const only = options.all === true ? undefined : places.map(parsePosition);
       await context.withClient(command, async (client, { format }) => {
         const { gone, skipped, targets, ...counts } = await replayDeadLetters(client, topic, { ...options, only });
         const names = targets.map((each) => (format === 'json' ? each.topic : `${each.topic} (${each.count})`));
@@ -108,7 +113,8 @@ async function listTopics(client: Client, format: Format, context: Context): Pro
   const { topics, denied } = await deadLetterTopics(client);
   context.print(topics, format);
   context.reportGaps(await listingGaps(client, 'Topic'));
-  if (denied.length > 0) context.streams.stderr.write(`left out, because DescribeConfigs is denied: ${some(denied)}\n`);
+  if (denied.length > 0)
+    context.streams.stderr.write(`left out, because DescribeConfigs is denied: ${abbreviateList(denied)}\n`);
 }
 
 function reportSkipped(letters: readonly SkippedLetter[], context: Context): void {
@@ -116,14 +122,14 @@ function reportSkipped(letters: readonly SkippedLetter[], context: Context): voi
   const { stderr } = context.streams;
   const byReason = [...Map.groupBy(letters, ({ reason }) => reason)];
   for (const [reason, own] of byReason.slice(0, maxNamed)) {
-    stderr.write(`not replayed (${printable(reason)}): ${some(own.map(placeText))}\n`);
+    stderr.write(`not replayed (${printable(reason)}): ${abbreviateList(own.map(positionText))}\n`);
   }
-  const others = byReason.slice(maxNamed).flatMap(([, own]) => own.map(placeText));
-  if (others.length > 0) stderr.write(`not replayed for other reasons: ${some(others)}\n`);
+  const others = byReason.slice(maxNamed).flatMap(([, own]) => own.map(positionText));
+  if (others.length > 0) stderr.write(`not replayed for other reasons: ${abbreviateList(others)}\n`);
   context.status = 1;
 }
 
-function some(names: readonly string[]): string {
+function abbreviateList(names: readonly string[]): string {
   const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
   return `${names.slice(0, maxNamed).join(' ')}${more}`;
 }
@@ -148,14 +154,14 @@ function bytesCell(name: string, bytes: Uint8Array | null): Row {
   return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}Base64`]: buffer.toString('base64') };
 }
 
-function letterRow(letter: DeadLetter, isShort: boolean): Row {
+function letterRow(letter: ConsumedDeadLetter, isShort: boolean): Row {
   const { source, message, target, refusal: error } = letter;
   const isShortened = isShort && message !== null && message.length > messageLength;
   return {
-    letter: placeText(letter),
+    letter: positionText(letter),
     time: timeText(letter.timestampMs),
     group: letter.group,
-    source: source === null ? null : `${source.topic} ${placeText(source)}`,
+    source: source === null ? null : `${source.topic} ${positionText(source)}`,
     ...(isShort
       ? { target: target !== null && error !== null ? `${target} (refused)` : target }
       : { target, refusal: error }),
@@ -167,9 +173,9 @@ function letterRow(letter: DeadLetter, isShort: boolean): Row {
 
 /** Returns null for an invalid timestamp. */
 const timeText = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
-const placeText = ({ partition, offset }: DeadLetterPosition): string => `${partition}:${offset}`;
+const positionText = ({ partition, offset }: DeadLetterPosition): string => `${partition}:${offset}`;
 
-function placeOf(text: string): DeadLetterPosition {
+function parsePosition(text: string): DeadLetterPosition {
   const match = /^(\d{1,9}):(\d{1,15})$/.exec(text.trim());
   if (match === null)
     throw new CommandError(`"${text}" does not identify a dead letter: PARTITION:OFFSET is expected, such as 0:17`);

@@ -19,9 +19,9 @@ export function addDoctor(program: Command, context: Context): void {
       const { server, format, commandConfig } = command.optsWithGlobals<CommonOptions>();
       const protection = commandConfig === undefined ? {} : clientSettings(readPropertiesFile(commandConfig));
       const findings: Finding[] = [];
-      for await (const finding of examine(readAddress(address ?? server), placeOfAdvertised, protection)) {
+      for await (const finding of examine(readAddress(address ?? server), findAdvertisedListenersLine, protection)) {
         findings.push(finding);
-        if (format === 'table') tell(context, finding);
+        if (format === 'table') printFinding(context, finding);
       }
       if (format === 'json') context.say(JSON.stringify(findings, null, 2));
       if (findings.every(({ isGood }) => isGood)) {
@@ -39,7 +39,7 @@ function readAddress(text: string): Address {
   }
 }
 
-function tell(context: Context, { isGood, isWarning, what, advice }: Finding): void {
+function printFinding(context: Context, { isGood, isWarning, what, advice }: Finding): void {
   const mark = isWarning ? context.style('yellow', 'look ') : context.style('green', 'ok   ');
   context.say(`${isGood ? mark : context.style('red', 'wrong')}  ${what}`);
   if (advice !== undefined) context.say(advice.replace(/^/gm, '       '));
@@ -48,7 +48,7 @@ function tell(context: Context, { isGood, isWarning, what, advice }: Finding): v
 const advertised = /^\s*advertised\.listeners\s*[=:]/;
 
 /** Where `advertised.listeners` is set for a node on this machine; null for remote nodes. */
-function placeOfAdvertised(nodeId: number): PropertyLine | null {
+function findAdvertisedListenersLine(nodeId: number): PropertyLine | null {
   const launcher = realpathSync(join(installation, 'bin/millrace.js'));
   const nodes = selectNodes(nodesAmong(listProcesses(), launcher, readPropertiesIfPresent), {
     nodeId: String(nodeId),

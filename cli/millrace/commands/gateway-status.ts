@@ -1,18 +1,18 @@
 /** Warnings about the schema registry, and about security settings that an upgrade has weakened. */
 import type { Client } from '../../../client/client.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 
 /** Throws KafkaError and NoResponse. */
-export async function schemaWarnings(client: Client): Promise<Obstacle[]> {
+export async function schemaWarnings(client: Client): Promise<Diagnostic[]> {
   // Loaded only here, because other commands do not need the registry.
   const { registryWarnings } = await import('../../../gateway/registry/warnings.ts');
   return registryWarnings(client, '_schemas');
 }
 
 /** Throws KafkaError and NoResponse. */
-export async function listenerWarnings(client: Client): Promise<Obstacle[]> {
-  const ofBroker = async (node: number): Promise<Obstacle[]> => {
+export async function listenerWarnings(client: Client): Promise<Diagnostic[]> {
+  const ofBroker = async (node: number): Promise<Diagnostic[]> => {
     const [configs] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
     return clientAuthWarnings(node, new Map(configs!.map(({ name, value }) => [name, value])));
   };
@@ -20,7 +20,7 @@ export async function listenerWarnings(client: Client): Promise<Obstacle[]> {
 }
 
 /** Earlier releases applied `ssl.client.auth` to SASL_SSL listeners as well. */
-export function clientAuthWarnings(node: number, configs: ReadonlyMap<string, string | null>): Obstacle[] {
+export function clientAuthWarnings(node: number, configs: ReadonlyMap<string, string | null>): Diagnostic[] {
   const asked = configs.get('ssl.client.auth') ?? 'none';
   if (asked === 'none') return [];
   const entries = (key: string): string[][] =>

@@ -62,7 +62,7 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
     signals.signal.addEventListener('abort', () => resolve(), { once: true });
   });
   const listeners = listenersOf(listen);
-  refuseInvalid(bootstrapServer);
+  validateAddresses(bootstrapServer);
   const access = accessSettings((key) => properties.get(key) ?? null);
   const logger = loggerTo(context);
   const settings = { clientId: 'millrace-gateway', ...clientSettings(properties), bootstrap: bootstrapServer };
@@ -91,7 +91,7 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
     });
     const addresses = listeners.map((each, index) => httpAddress(each, gateway.ports[index]!));
     context.say(`schema registry and REST proxy of ${bootstrapServer} on ${addresses.join(', ')}`);
-    await Promise.race([stopped, warnIfAbsent(settings, context)]);
+    await Promise.race([stopped, warnIfUnreachable(settings, context)]);
     await stopped;
   } catch (error) {
     if (error instanceof KeyStoreError || (error as NodeJS.ErrnoException).syscall === 'listen')
@@ -135,7 +135,7 @@ function namesIn(list: string): string[] {
 /**
  * The gateway connects whenever brokers become available, but a wrong address should be noticed. Throws CommandError.
  */
-async function warnIfAbsent(settings: ConnectSettings, { streams }: Context): Promise<void> {
+async function warnIfUnreachable(settings: ConnectSettings, { streams }: Context): Promise<void> {
   try {
     await (await connect(settings)).close();
   } catch (error) {
@@ -156,7 +156,7 @@ function kerberosServiceOf(properties: ReadonlyMap<string, string>): (host: stri
   return (host) => `${name}@${host}`;
 }
 
-function refuseInvalid(addresses: string): void {
+function validateAddresses(addresses: string): void {
   try {
     parseAddresses(addresses);
   } catch (error) {

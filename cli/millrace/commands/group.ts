@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { type AnyGroup, describeAnyGroup, setAnyGroupOffsets } from '../../../client/any-group.ts';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
-import type { Place } from '../../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../../client/list-offsets.ts';
 import { listingGaps } from '../../../client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context, Row } from '../context.ts';
-import { placeOf } from './consume.ts';
+import { parseStartPosition } from './consume.ts';
 import { addMembers, printQueues } from './group-members.ts';
 import { explain, rebalanceRows } from './rebalances.ts';
 
@@ -68,10 +68,10 @@ export function addGroup(program: Command, context: Context): void {
       });
     });
 
-  addChanges(group, context);
+  addMutatingCommands(group, context);
 }
 
-function addChanges(group: Command, context: Context): void {
+function addMutatingCommands(group: Command, context: Context): void {
   group
     .command('reset <name>')
     .description('reset the offsets of an empty group for a topic')
@@ -80,7 +80,7 @@ function addChanges(group: Command, context: Context): void {
     .option('--dry-run', 'show the new offsets without committing them')
     .action(async (name: string, options: ResetOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {
-        const offsets = await placesIn(client, options.topic, options.to);
+        const offsets = await resetTargets(client, options.topic, options.to);
         if (options.dryRun !== true) await setAnyGroupOffsets(client, name, offsets);
         context.print(offsets, format);
       });
@@ -118,10 +118,10 @@ async function lagRows(client: Client, { group, members }: AnyGroup): Promise<Ro
   }));
 }
 
-async function placesIn(client: Client, topic: string, to: string) {
+async function resetTargets(client: Client, topic: string, to: string) {
   const { partitions } = await client.admin.topic(topic);
-  const place = placeOf(to);
-  const find = (at: Place) => client.admin.offsets(partitions.map(({ partition }) => ({ topic, partition, at })));
+  const place = parseStartPosition(to);
+  const find = (at: OffsetSpec) => client.admin.offsets(partitions.map(({ partition }) => ({ topic, partition, at })));
   if (typeof place === 'number') {
     const [first, end] = await Promise.all([find('earliest'), find('latest')]);
     // Clamp like kafka-consumer-groups.sh, because an out-of-range offset would trigger the consumers' offset reset.

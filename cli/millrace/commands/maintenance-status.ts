@@ -12,11 +12,11 @@ import { type LeaseStatus, readLease } from '../../../operations/lease/status.ts
 import { votersIn } from '../../../operations/node/safety.ts';
 import { sizeText } from '../../../operations/size-text.ts';
 import { throttledRates } from '../../../operations/throttle-configs.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 import { runChecks } from './run-checks.ts';
 
 /** A field that could not be read is omitted and reported in a warning. */
-export interface MaintenanceFacts {
+export interface MaintenanceStatus {
   lease?: LeaseStatus | null;
   /** As `topic-partition`. */
   reassignments?: string[];
@@ -28,11 +28,11 @@ export interface MaintenanceFacts {
 export async function describeMaintenance(
   client: Client,
   brokers: readonly number[],
-): Promise<{ facts: MaintenanceFacts; warnings: Obstacle[] }> {
-  const facts: MaintenanceFacts = {};
-  const check = (subject: string, read: () => Promise<MaintenanceFacts>) => ({
+): Promise<{ facts: MaintenanceStatus; warnings: Diagnostic[] }> {
+  const facts: MaintenanceStatus = {};
+  const check = (subject: string, read: () => Promise<MaintenanceStatus>) => ({
     subject,
-    run: async (): Promise<Obstacle[]> => {
+    run: async (): Promise<Diagnostic[]> => {
       Object.assign(facts, await read());
       return [];
     },
@@ -48,7 +48,7 @@ export async function describeMaintenance(
       return { cordoned: brokers.filter((_, at) => disks[at].isCordoned) };
     }),
   ]);
-  return { facts, warnings: [...unread, ...leftovers(facts)] };
+  return { facts, warnings: [...unread, ...leftoverWarnings(facts)] };
 }
 
 async function readThrottle(client: Client): Promise<number | null> {
@@ -57,7 +57,7 @@ async function readThrottle(client: Client): Promise<number | null> {
   return rate === undefined ? null : Number(rate.value);
 }
 
-function leftovers({ lease, throttleBytesPerSecond, cordoned = [] }: MaintenanceFacts): Obstacle[] {
+function leftoverWarnings({ lease, throttleBytesPerSecond, cordoned = [] }: MaintenanceStatus): Diagnostic[] {
   if (lease?.isExpired === false) return [];
   const warnings = cordoned.map((id) => ({
     what: `Broker ${id} is cordoned, so it gets no new replicas.`,
@@ -76,7 +76,7 @@ export function maintenanceLines({
   reassignments = [],
   throttleBytesPerSecond,
   cordoned = [],
-}: MaintenanceFacts): string[] {
+}: MaintenanceStatus): string[] {
   const lines: string[] = [];
   if (lease) {
     const state = lease.isExpired ? 'has expired; it was held' : 'is held';
@@ -91,7 +91,7 @@ export function maintenanceLines({
 }
 
 /** A single voter is a deliberate choice, but two suggest a fault tolerance that they do not provide. */
-export function twoVotersWarning(members: readonly QuorumMember[]): Obstacle[] {
+export function twoVotersWarning(members: readonly QuorumMember[]): Diagnostic[] {
   if (votersIn(members).length !== 2) return [];
   const what = 'The quorum has 2 voters, so the cluster stops when either of them fails.';
   return [{ what, advice: 'Add a third controller, for example with `millrace node add`.' }];

@@ -4,10 +4,10 @@ import { type Context, wholeNumber } from '../context.ts';
 import {
   parseLocalRetention,
   parseNames,
+  parseNonEmptyPatterns,
   parsePatterns,
   parseRefreshInterval,
   parseServers,
-  parseSomePatterns,
   parseStartTime,
 } from '../mirror/options.ts';
 import { durationMs, parseRate } from '../units.ts';
@@ -65,7 +65,7 @@ export function addMirror(program: Command, context: Context): void {
     add(name, description).argument('<name>', 'the name of the mirror', parseName);
   const reverse = ['--reverse', 'a failback: continue the existing topics that the source was promoted from'] as const;
   const timeout = ['--timeout <duration>', 'how long to wait (default: 5m)', durationMs('s', 0, 86_400_000)] as const;
-  const topics = ['--topics <patterns>', 'only these topics', parseSomePatterns] as const;
+  const topics = ['--topics <patterns>', 'only these topics', parseNonEmptyPatterns] as const;
   const yes = ['-y, --yes', 'do not ask for confirmation'] as const;
 
   const check = add('check', 'show what a mirror would copy and what it would not, without changing anything');
@@ -84,13 +84,13 @@ export function addMirror(program: Command, context: Context): void {
   add('status', 'show the states, lag and failures of mirrors').argument('[name]', 'only this mirror', parseName);
   addNamed('pause', 'stop copying until the mirror is resumed');
   addNamed('resume', 'continue a paused mirror, or undo the cutover of some topics')
-    .option('--topics <patterns>', 'make these promoted topics read-only, and mirror them again', parseSomePatterns)
+    .option('--topics <patterns>', 'make these promoted topics read-only, and mirror them again', parseNonEmptyPatterns)
     .option(...yes)
     .option(...timeout);
   addNamed('verify', "compare the records and offsets here with the source's, and name the first difference")
     .option('--source-config <file>', 'client properties for the source')
     .option(...topics)
-    .option('--groups <patterns>', 'only these groups', parseSomePatterns)
+    .option('--groups <patterns>', 'only these groups', parseNonEmptyPatterns)
     .option('--no-records', 'compare only the offsets of groups')
     .option(
       '--timeout <duration>',

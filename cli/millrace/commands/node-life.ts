@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../../../operations/balance/session.ts';
-import { type NodeFlags, NodeWork } from '../../../operations/node/node-work.ts';
+import { type NodeFlags, NodeOperation } from '../../../operations/node/node-operation.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { durationIn } from '../units.ts';
-import { withMoving, withTolerance } from './balance.ts';
+import { withMoveOptions, withTolerance } from './balance.ts';
 import { withCluster } from './with-cluster.ts';
 
 const nodeId = wholeNumber(0);
@@ -24,12 +24,12 @@ const stopWith = [
 ] as const;
 
 /** The commands wait for the lease, because a playbook may run them on all hosts at once. */
-function underLease(context: Context, command: Command, steps: (work: NodeWork) => Promise<void>): Promise<void> {
+function underLease(context: Context, command: Command, steps: (work: NodeOperation) => Promise<void>): Promise<void> {
   const flags = command.opts<NodeFlags>();
   const say = (line: string): void => context.say(line);
   return withCluster(context, command, { waitMs: 1000 * (flags.timeout ?? Infinity), say }, (cluster, signal, client) =>
     cluster.withLeaseIfAuthorized(
-      () => steps(new NodeWork(client, cluster, flags, say, signal)),
+      () => steps(new NodeOperation(client, cluster, flags, say, signal)),
       (line) => context.streams.stderr.write(`${line}\n`),
     ),
   );
@@ -39,9 +39,10 @@ function underLease(context: Context, command: Command, steps: (work: NodeWork) 
 export function addNodeCommands(program: Command, context: Context): void {
   const node = program.command('node').description('safely add, decommission, replace and restart nodes');
   const say = (line: string): void => context.say(line);
-  const withWork = (command: Command, steps: (work: NodeWork) => Promise<void>) => underLease(context, command, steps);
+  const withWork = (command: Command, steps: (work: NodeOperation) => Promise<void>) =>
+    underLease(context, command, steps);
 
-  const add = withTolerance(withMoving(node.command('add')))
+  const add = withTolerance(withMoveOptions(node.command('add')))
     .description('format and start a new node, add a controller to the quorum, and reassign partitions to a broker')
     .argument('<file|id>', 'the server.properties of a node on this machine, or the ID of a running broker')
     .option('--no-balance', 'do not reassign partitions to the broker')
@@ -57,7 +58,7 @@ export function addNodeCommands(program: Command, context: Context): void {
     );
   addDeprecatedFlag(add, '--no-fill', '--no-balance');
 
-  withMoving(node.command('drain'))
+  withMoveOptions(node.command('drain'))
     .description('reassign all partitions away from a running or failed node')
     .argument('<id>', 'the node ID', nodeId)
     .option('--remove', 'decommission the node: also stop it, remove it from the quorum and unregister it')

@@ -112,7 +112,7 @@ function textContent(key: string | null, separator: string | undefined): ReadLin
   };
 }
 
-interface Writing {
+interface WriteContext {
   readonly input: Readable;
   readonly read: ReadLine;
   readonly options: ProduceOptions;
@@ -120,7 +120,11 @@ interface Writing {
 }
 
 /** Throws CommandError for an invalid line, and propagates broker errors. */
-async function writeLines(client: Client, topic: string, { input, read, options, progress }: Writing): Promise<void> {
+async function writeLines(
+  client: Client,
+  topic: string,
+  { input, read, options, progress }: WriteContext,
+): Promise<void> {
   const { compression = 'none' } = options;
   await using producer = client.producer({ compression, lingerMs: 5 });
   let failure: unknown = null;
@@ -131,7 +135,7 @@ async function writeLines(client: Client, topic: string, { input, read, options,
     if (record === null) continue;
     if (record.partition !== undefined) {
       partitions ??= await countPartitions(client, topic);
-      if (record.partition >= partitions) throw noPartition(topic, record.partition, partitions);
+      if (record.partition >= partitions) throw unknownPartitionError(topic, record.partition, partitions);
     }
     producer.send({ topic, ...record }).then(
       () => progress.add(1),
@@ -156,7 +160,7 @@ async function countPartitions(client: Client, topic: string): Promise<number> {
   }
 }
 
-function noPartition(topic: string, partition: number, count: number): CommandError {
+function unknownPartitionError(topic: string, partition: number, count: number): CommandError {
   const advice = `--partition ${byKey} partitions the records by key`;
   return new CommandError(`${topic} has no partition ${partition}: it has 0 to ${count - 1}; ${advice}`);
 }

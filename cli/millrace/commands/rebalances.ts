@@ -34,14 +34,14 @@ export function explain(group: string, rebalances: readonly PastRebalance[]): st
   const minutes = Math.ceil((last.atMs - first.atMs) / 60_000);
   const count = found.length === 1 ? '1 rebalance' : `${found.length} rebalances within ${minutes} min`;
   return [
-    `${group}: ${count}, ${timesOf(cause)} of them ${because[cause]}${suspect(cause, rebalances)}`,
+    `${group}: ${count}, ${timesOf(cause)} of them ${because[cause]}${suspectClientText(cause, rebalances)}`,
     advice[cause],
     '',
   ];
 }
 
 /** The client that is named most often, if one stands out. */
-function suspect(cause: Cause, rebalances: readonly PastRebalance[]): string {
+function suspectClientText(cause: Cause, rebalances: readonly PastRebalance[]): string {
   if (cause === 'other') return '';
   const times = new Map<string, number>();
   for (const client of rebalances.flatMap((each) => each[cause].names.map(clientOf))) {

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { ProducerRecord } from '../../../client/producer.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import { didYouMean } from '../../../engine/base/similar-word.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
@@ -13,7 +13,7 @@ const noTimestamp = -1;
 /** The range of a Date. Some clients write larger timestamps by mistake. */
 const maxDateMs = 8.64e15;
 
-export function recordJson(record: ReadRecord): string {
+export function recordJson(record: ConsumerRecord): string {
   const { partition, offset, timestampMs, key, value, headers } = record;
   const time = timestampMs === noTimestamp ? null : timeJson(timestampMs);
   return JSON.stringify({
@@ -60,7 +60,8 @@ function readRecord(line: string): Omit<ProducerRecord, 'topic'> {
   const fields = objectOf(JSON.parse(line), 'the line', recordFields);
   const { partition, time, headers = [] } = fields;
   if (!Array.isArray(headers)) throw new FieldError('"headers" is not a list');
-  if (partition !== undefined && !isPartition(partition)) throw new FieldError('"partition" is not a partition number');
+  if (partition !== undefined && !matchesPartition(partition))
+    throw new FieldError('"partition" is not a partition number');
   return {
     key: fields.key === undefined && fields.keyBase64 === undefined ? null : bytesOf(fields, 'key'),
     value: bytesOf(fields, 'value'),
@@ -78,7 +79,7 @@ function objectOf(json: unknown, what: string, known: readonly string[]): Fields
   throw new FieldError(`${what} has an unknown field "${unknown}"${didYouMean(unknown, known)}`);
 }
 
-const isPartition = (value: unknown): value is number =>
+const matchesPartition = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 0x7fff_ffff;
 
 function headerOf(fields: Fields): NonNullable<ProducerRecord['headers']>[number] {

@@ -3,22 +3,22 @@ import { listingGaps } from '../../../client/listing.ts';
 import { registeredBrokers } from '../../../client/registered-brokers.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 
 const namedCount = 5;
 
-function someOf(names: readonly string[]): string {
+function abbreviateList(names: readonly string[]): string {
   const more = names.length > namedCount ? ` and ${names.length - namedCount} more` : '';
   return `${names.slice(0, namedCount).join(', ')}${more}`;
 }
 
-export async function offlineReplicas(client: Client): Promise<Obstacle[]> {
+export async function offlineReplicas(client: Client): Promise<Diagnostic[]> {
   const metadata = await client.call(apiKey.Metadata, { topics: null });
   return [...offlineOnRunningBrokers(metadata), ...leaderlessWithSurvivors(metadata)];
 }
 
 /** Leaderless partitions that an unclean election could recover. */
-function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Obstacle[] {
+function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Diagnostic[] {
   const running = new Set(brokers.map(({ nodeId }) => nodeId));
   const names = topics.flatMap(({ name, partitions }) =>
     partitions
@@ -33,14 +33,14 @@ function leaderlessWithSurvivors({ brokers, topics }: MetadataResponse): Obstacl
   const server = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return [
     {
-      what: `There is no leader for ${someOf(names)}, because only replicas outside the ISR are online.`,
+      what: `There is no leader for ${abbreviateList(names)}, because only replicas outside the ISR are online.`,
       advice: `Start the broker that was last in sync. If its data is gone, run \`kafka-leader-election.sh --bootstrap-server ${server} --election-type unclean --all-topic-partitions\`, which loses the records that the new leaders lack.`,
     },
   ];
 }
 
 /** Replicas that are offline on a live broker, because of a corrupt log or a failed log directory. */
-function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Obstacle[] {
+function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Diagnostic[] {
   const byBroker = new Map(brokers.map(({ nodeId }): [number, string[]] => [nodeId, []]));
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, offlineReplicas: ids } of partitions) {
@@ -49,14 +49,14 @@ function offlineOnRunningBrokers({ brokers, topics }: MetadataResponse): Obstacl
   }
   return [...byBroker].flatMap(([id, names]) => {
     if (names.length === 0) return [];
-    const what = `Broker ${id} is running, but its replicas of ${someOf(names)} are offline.`;
+    const what = `Broker ${id} is running, but its replicas of ${abbreviateList(names)} are offline.`;
     const advice =
       "The broker's log names the cause. A replica that has lost records is refilled when another broker leads; if no other replica has survived, restore its files or restart the broker to accept the loss.";
     return [{ what, advice }];
   });
 }
 
-export async function downBrokers(client: Client): Promise<Obstacle[]> {
+export async function downBrokers(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await registeredBrokers(client);
   return brokers
     .filter(({ isFenced }) => isFenced)
@@ -66,7 +66,7 @@ export async function downBrokers(client: Client): Promise<Obstacle[]> {
     }));
 }
 
-export async function hiddenTopics(client: Client): Promise<Obstacle[]> {
+export async function hiddenTopics(client: Client): Promise<Diagnostic[]> {
   const advice = 'The partition counts and the checks cover only the topics that you can see.';
   return (await listingGaps(client, 'Topic')).map((what) => ({ what, advice }));
 }

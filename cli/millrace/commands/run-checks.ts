@@ -1,7 +1,7 @@
 import type { Client } from '../../../client/client.ts';
 import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 import type { StatusCheck } from './status-checks.ts';
 
 /** `status` is needed most when parts of the cluster do not respond, so it does not wait for all retries. */
@@ -12,13 +12,13 @@ export async function runChecks(
   client: Client,
   checks: readonly StatusCheck[],
   timeoutMs = checkTimeoutMs,
-): Promise<Obstacle[]> {
+): Promise<Diagnostic[]> {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(
     () => late.reject(new NoResponse('timeout', `No response in ${timeoutMs / 1000} s.`)),
     timeoutMs,
   );
-  const runOne = async ({ subject, run }: StatusCheck): Promise<Obstacle[]> => {
+  const runOne = async ({ subject, run }: StatusCheck): Promise<Diagnostic[]> => {
     try {
       return await Promise.race([run(client), late.promise]);
     } catch (error) {

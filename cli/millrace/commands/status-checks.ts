@@ -1,6 +1,6 @@
 /** The checks whose findings `millrace status` prints as warnings. */
 import type { Client } from '../../../client/client.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
 import { corruptionWarnings } from '../scrub/warnings.ts';
@@ -13,7 +13,7 @@ export interface StatusCheck {
   /** Completes the sentence "Could not check …". */
   readonly subject: string;
   /** May throw KafkaError, NoResponse and CommandError; `status` then reports that the check did not run. */
-  readonly run: (client: Client) => Promise<Obstacle[]>;
+  readonly run: (client: Client) => Promise<Diagnostic[]>;
 }
 
 export const statusChecks: readonly StatusCheck[] = [

@@ -6,7 +6,7 @@ import { remoteMetadataTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { type TierProblem, type TierStatus, tierTroubles } from '../../../engine/protocol/tier-report.ts';
 import type { Row } from '../context.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 
 const waitMs = 15_000;
 
@@ -27,13 +27,13 @@ const advices: Readonly<Record<string, string>> = {
 export async function describeTier(
   client: Client,
   brokers: readonly number[],
-): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
+): Promise<{ rows: Row[]; warnings: Diagnostic[] }> {
   if ((await remoteMetadataPartitions(client)) === 0) return { rows: [], warnings: [] };
   const responses = await Promise.all(brokers.map((node) => describeBroker(client, node)));
   return { rows: responses.flatMap(({ rows }) => rows), warnings: responses.flatMap(({ warnings }) => warnings) };
 }
 
-async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Obstacle[] }> {
+async function describeBroker(client: Client, node: number): Promise<{ rows: Row[]; warnings: Diagnostic[] }> {
   try {
     const status = await readTierStatus(client, node, waitMs);
     if (status === null) return { rows: [], warnings: [] };
@@ -52,7 +52,7 @@ function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
   return { node, tier: address + prefix, segments, bytes, toCopy, toDelete };
 }
 
-function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Obstacle {
+function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Diagnostic {
   return {
     what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
     advice: `${advices[reason] ?? "See the broker's log for details."} The broker keeps trying.`,
@@ -60,7 +60,7 @@ function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem
 }
 
 /** The topic keeps the replication factor that it got when the cluster was smaller. */
-export async function remoteMetadataReplication(client: Client): Promise<Obstacle[]> {
+export async function remoteMetadataReplication(client: Client): Promise<Diagnostic[]> {
   if ((await remoteMetadataPartitions(client)) === 0) return [];
   const { partitions } = await client.admin.topic(remoteMetadataTopic);
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });

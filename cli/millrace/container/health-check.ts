@@ -15,14 +15,14 @@ export async function checkHealth({ metricsListener, brokerListeners, controller
   const listener = [metricsListener, ...brokerListeners, ...controllerListeners].find((each) => each?.port);
   if (!listener) throw new CommandError('the node has no fixed port that could be checked');
   const host = ['', '0.0.0.0', '::'].includes(listener.host) ? '127.0.0.1' : listener.host;
-  const ask = listener === metricsListener ? askHealthz : tryConnection;
+  const ask = listener === metricsListener ? queryHealthz : tryConnection;
   const reasons = await ask(host, listener.port).catch((error: Error) => [
     `the node does not respond on port ${listener.port}: ${((error.cause as Error | undefined) ?? error).message}`,
   ]);
   if (reasons.length > 0) throw new CommandError(reasons.join('; '));
 }
 
-async function askHealthz(host: string, port: number): Promise<readonly string[]> {
+async function queryHealthz(host: string, port: number): Promise<readonly string[]> {
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}/healthz`;
   const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
   const { reasons } = (await response.json()) as Partial<Health>;

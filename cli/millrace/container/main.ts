@@ -11,8 +11,8 @@ import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import type { Command, Streams } from '../../kit/command.ts';
 import { CommandError, UsageError } from '../../kit/command-error.ts';
 import { installation } from '../../kit/installation.ts';
+import { linePrinter } from '../../kit/print-line.ts';
 import { readBrokerConfig } from '../../kit/properties-file.ts';
-import { linesTo } from '../../kit/say.ts';
 import { parseStorageArguments } from '../../kit/storage/arguments.ts';
 import { format } from '../../kit/storage/format.ts';
 import { planFormat } from '../../kit/storage/format-plan.ts';
@@ -69,7 +69,7 @@ async function launch(file: string, environment: Environment, streams: Streams):
   if (clusterId !== undefined || !isFormatted) {
     const parameters = formatParameters(config, clusterId ?? defaultClusterId, environment);
     const args = parseStorageArguments([...parameters, '-c', file]);
-    await format(config, planFormat(config, args), true, linesTo(streams.stdout));
+    await format(config, planFormat(config, args), true, linePrinter(streams.stdout));
   }
   if (process.execve === undefined) throw new CommandError('this system cannot replace a process by another');
   const node = [process.execPath, join(installation, 'bin/millrace.js'), 'start', file];

@@ -10,7 +10,7 @@ export interface Alert {
 }
 
 /** Restricts an alert to Millrace nodes, because Apache Kafka exports many of the same metrics. */
-const ofMillrace = (expression: string): string => `${expression} and on (job, instance) millrace_build_info`;
+const onlyMillraceNodes = (expression: string): string => `${expression} and on (job, instance) millrace_build_info`;
 
 /** The rules assume that a job is a cluster and an instance is a node. */
 export const alerts: readonly Alert[] = [
@@ -25,7 +25,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceNoActiveController',
     severity: 'critical',
-    expression: `sum by (job) (${ofMillrace('kafka_controller_kafkacontroller_activecontrollercount')}) == 0`,
+    expression: `sum by (job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_activecontrollercount')}) == 0`,
     forMinutes: 1,
     summary: '{{ $labels.job }} has no active controller, so no partition can get a new leader.',
     action: 'Start the controllers that are down, or fix the network between them. The quorum needs a majority.',
@@ -42,7 +42,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceOfflinePartitions',
     severity: 'critical',
-    expression: `max by (job) (${ofMillrace('kafka_controller_kafkacontroller_offlinepartitionscount')}) > 0`,
+    expression: `max by (job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_offlinepartitionscount')}) > 0`,
     forMinutes: 1,
     summary: '{{ $value }} partitions of {{ $labels.job }} have no leader, and clients cannot use them.',
     action:
@@ -51,7 +51,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceUnderMinInSyncReplicas',
     severity: 'critical',
-    expression: ofMillrace('kafka_server_replicamanager_underminisrpartitioncount > 0'),
+    expression: onlyMillraceNodes('kafka_server_replicamanager_underminisrpartitioncount > 0'),
     forMinutes: 1,
     summary:
       '{{ $value }} partitions on {{ $labels.instance }} are below min.insync.replicas and reject writes with acks=all.',
@@ -60,7 +60,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceUnderReplicatedPartitions',
     severity: 'warning',
-    expression: ofMillrace('kafka_server_replicamanager_underreplicatedpartitions > 0'),
+    expression: onlyMillraceNodes('kafka_server_replicamanager_underreplicatedpartitions > 0'),
     forMinutes: 10,
     summary: '{{ $value }} partitions on {{ $labels.instance }} are under-replicated.',
     action:
@@ -69,7 +69,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceUncleanElection',
     severity: 'critical',
-    expression: `max by (job) (${ofMillrace('increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])')}) > 0`,
+    expression: `max by (job) (${onlyMillraceNodes('increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])')}) > 0`,
     forMinutes: 0,
     summary: '{{ $labels.job }} had an unclean leader election, so acknowledged records may be lost.',
     action:
@@ -95,7 +95,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceLogDirectoryOffline',
     severity: 'critical',
-    expression: ofMillrace('kafka_log_logmanager_logdirectoryoffline == 1'),
+    expression: onlyMillraceNodes('kafka_log_logmanager_logdirectoryoffline == 1'),
     forMinutes: 0,
     summary: '{{ $labels.logDirectory }} on {{ $labels.instance }} is offline after a disk error.',
     action: 'Check the error in the server log, free or replace the disk, and restart the node.',

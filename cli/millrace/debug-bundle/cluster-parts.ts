@@ -24,13 +24,15 @@ const pageMs = 15_000;
 
 export async function addCluster(bundle: Bundle, client: Client): Promise<void> {
   const cluster = await bundle.add('cluster.json', async () =>
-    accepted(await client.call(apiKey.DescribeCluster, { includeFencedBrokers: true })),
+    requireSuccess(await client.call(apiKey.DescribeCluster, { includeFencedBrokers: true })),
   );
   const brokers = cluster?.brokers.filter(({ isFenced }) => !isFenced) ?? [];
   await Promise.all([
-    bundle.add('quorum.json', async () => accepted(await client.call(apiKey.DescribeQuorum, quorumRequest))),
+    bundle.add('quorum.json', async () => requireSuccess(await client.call(apiKey.DescribeQuorum, quorumRequest))),
     bundle.add('reassignments.json', async () => [...(await listReassignments(client)).values()]),
-    bundle.add('quotas.json', async () => accepted(await client.call(apiKey.DescribeClientQuotas, { components: [] }))),
+    bundle.add('quotas.json', async () =>
+      requireSuccess(await client.call(apiKey.DescribeClientQuotas, { components: [] })),
+    ),
     bundle.add('topics.json', () => topicsOf(client)),
     bundle.add('groups.json', () => groupsOf(client)),
     noteGaps(bundle, client),
@@ -51,7 +53,7 @@ async function noteGaps(bundle: Bundle, client: Client): Promise<void> {
   await Promise.all(lists.map(note));
 }
 
-function accepted<Response extends { readonly errorCode: number }>(response: Response): Response {
+function requireSuccess<Response extends { readonly errorCode: number }>(response: Response): Response {
   throwIfError(response.errorCode, 'the request');
   return response;
 }
@@ -72,12 +74,14 @@ async function addBroker(bundle: Bundle, client: Client, node: number, host: str
   const open = { stateFilters: ['Ongoing', 'PrepareCommit', 'PrepareAbort'] };
   await Promise.all([
     addConfig(),
-    add(`${folder}/versions.json`, async () => accepted(await client.call(apiKey.ApiVersions, software, { node }))),
+    add(`${folder}/versions.json`, async () =>
+      requireSuccess(await client.call(apiKey.ApiVersions, software, { node })),
+    ),
     add(`${folder}/log-dirs.json`, async () =>
-      accepted(await client.call(apiKey.DescribeLogDirs, { topics: null }, { node })),
+      requireSuccess(await client.call(apiKey.DescribeLogDirs, { topics: null }, { node })),
     ),
     add(`${folder}/transactions.json`, async () =>
-      accepted(await client.call(apiKey.ListTransactions, open, { node })),
+      requireSuccess(await client.call(apiKey.ListTransactions, open, { node })),
     ),
     add(`${folder}/load.json`, async () => (await measureLoad(client, [node], loadMs)).get(node)),
   ]);
@@ -138,7 +142,7 @@ async function topicsOf(client: Client): Promise<object[]> {
   for (let from = 0; from < topics.length; from += topicsPerRequest) {
     const some = topics.slice(from, from + topicsPerRequest);
     const resources = some.map(({ name }): ConfigResource => ({ type: resourceType.topic, name }));
-    const configs = await orRejection(describeConfigs(client, resources));
+    const configs = await orErrorText(describeConfigs(client, resources));
     for (const [at, topic] of some.entries()) {
       described.push({
         ...topic,
@@ -157,14 +161,14 @@ async function groupsOf(client: Client): Promise<object[]> {
     const { groupId } = group;
     const offsets = groupOffsets(client, groupId).then((all) => all.map(({ metadata: _, ...rest }) => rest));
     const parts = [describeGroup(client, groupId), offsets, rebalancesOf(client, groupId)];
-    const [description, committed, rebalances] = await Promise.all(parts.map(orRejection<unknown>));
+    const [description, committed, rebalances] = await Promise.all(parts.map(orErrorText<unknown>));
     groups.push({ ...group, description, committed, rebalances });
   }
   return [...groups, ...listed.slice(maxGroups)];
 }
 
 /** An error for one item does not fail the others. */
-function orRejection<T>(response: Promise<T>): Promise<T | string> {
+function orErrorText<T>(response: Promise<T>): Promise<T | string> {
   return response.catch((error: unknown) => {
     if (error instanceof KafkaError) return error.message;
     throw error;

@@ -11,7 +11,7 @@ const logTailBytes = 8 * 1024 * 1024;
 const maxFiles = 20_000;
 
 /** Environment variables are omitted, because they hold passwords in containers. */
-export function machineFacts(): object {
+export function machineInfo(): object {
   return {
     millrace: manifest.version,
     node: process.version,

@@ -34,7 +34,7 @@ export class Secrets {
       if (key !== undefined && !isSensitive(key.type)) return [name, value];
       const quoted = Array.from(value.matchAll(/(?:password|secret|user_\w+)\s*=\s*"([^"]*)"/gi), ([, text]) => text!);
       // Numbers and booleans under unknown keys are not redacted from other text.
-      if (key !== undefined || !/^[\d.]*$|^(true|false)$/.test(value)) this.note(value, ...quoted);
+      if (key !== undefined || !/^[\d.]*$|^(true|false)$/.test(value)) this.register(value, ...quoted);
       return [key !== undefined || /^[a-z][\w-]*(\.[\w-]+)+$/.test(name) ? name : `(key ${at + 1})`, hidden];
     });
     return Object.fromEntries(shown);
@@ -47,7 +47,7 @@ export class Secrets {
     return forms.reduce((left, [form, replacement]) => left.replace(form, replacement), rest);
   }
 
-  private note(...values: readonly string[]): void {
+  private register(...values: readonly string[]): void {
     for (const value of values.map((each) => each.trim())) {
       if (value.length >= shortestSecret) this.known.add(value).add(JSON.stringify(value).slice(1, -1));
     }

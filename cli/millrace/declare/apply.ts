@@ -13,13 +13,13 @@ import type { Lease } from '../../../operations/lease/lease.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';
 import { clientSettings } from '../../kit/connect.ts';
+import type { PrintLine } from '../../kit/print-line.ts';
 import { readPropertiesFile } from '../../kit/properties-file.ts';
-import type { Say } from '../../kit/say.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
-import type { Declared } from './declared.ts';
+import type { DesiredState } from './desired-state.ts';
 import { makePlan } from './kinds.ts';
 import { Registry } from './registry.ts';
-import type { Difference, Planning, Sources, Step } from './steps.ts';
+import type { Difference, PlanContext, Sources, Step } from './steps.ts';
 
 export interface ApplyOptions extends CommonOptions {
   readonly dryRun?: true;
@@ -43,14 +43,14 @@ export function sourcesOf(client: Client, registry: string | undefined, context:
 }
 
 export async function apply(
-  declared: Declared,
+  declared: DesiredState,
   client: Client,
   options: ApplyOptions,
   context: Context,
   withLease: WithLease,
 ): Promise<void> {
-  const planning = planningOf(declared, sourcesOf(client, options.registry, context), options);
-  for (const note of [...declared.notes, ...declared.doubts, ...declared.topicDoubts]) planning.note(note);
+  const planning = planContextOf(declared, sourcesOf(client, options.registry, context), options);
+  for (const note of [...declared.notes, ...declared.doubts, ...declared.topicDeletionWarnings]) planning.note(note);
   const { steps: additions, removals } = await makePlan(planning);
   const steps = options.prune ? [...additions, ...removals] : additions;
   const changes = changesOf(steps).sort(
@@ -59,24 +59,24 @@ export async function apply(
   const removalCount = changesOf(removals).length;
   const tell = (line: string): void => void context.streams.stderr.write(`${line}\n`);
   const irreversibleCount = changes.filter(({ isIrreversible }) => isIrreversible).length;
-  if (irreversibleCount > 0) tell(`Listed first: ${counted(irreversibleCount, 'change')} that cannot be undone.`);
+  if (irreversibleCount > 0) tell(`Listed first: ${pluralize(irreversibleCount, 'change')} that cannot be undone.`);
   if (options.format === 'json') context.say(JSON.stringify(changes, null, 2));
   else for (const change of changes) show(change, context);
   if (!options.prune && removalCount > 0) {
-    planning.note(`the cluster has ${counted(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
+    planning.note(`the cluster has ${pluralize(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
   }
   if (steps.length === 0) return tell('The cluster is as declared.');
   // Validate every step before changing anything.
   for (const step of steps) await step.check?.();
-  if (options.dryRun) return tell(`${counted(changes.length, 'change')} to make; nothing was changed.`);
+  if (options.dryRun) return tell(`${pluralize(changes.length, 'change')} to make; nothing was changed.`);
   const questions = steps.flatMap(({ question }) => question ?? []);
   if (options.prune && removalCount > 0) {
     const deletesTopics = changesOf(removals).some(({ kind }) => kind === 'topic');
-    const doubts = [...declared.doubts, ...(deletesTopics ? declared.topicDoubts : [])];
+    const doubts = [...declared.doubts, ...(deletesTopics ? declared.topicDeletionWarnings : [])];
     if (options.yes && doubts.length > 0) {
       throw new CommandError(`Nothing was changed, because the files may be incomplete: ${doubts[0]}`);
     }
-    questions.push(`Remove ${counted(removalCount, 'thing')} marked with "-"?`);
+    questions.push(`Remove ${pluralize(removalCount, 'thing')} marked with "-"?`);
   }
   if (questions.length > 0 && !options.yes) {
     tell(`${questions.join('\n')} (y/n)`);
@@ -85,11 +85,11 @@ export async function apply(
   }
   await executeLeased(steps, withLease, tell);
   // A removal may have revoked the user's own permissions.
-  if (steps.length === additions.length) await settle({ ...planning, setsSecrets: false });
-  tell(`${counted(changes.length, 'change')} made.`);
+  if (steps.length === additions.length) await waitForConvergence({ ...planning, setsSecrets: false });
+  tell(`${pluralize(changes.length, 'change')} made.`);
 }
 
-function planningOf(declared: Declared, sources: Sources, options: ApplyOptions): Planning {
+function planContextOf(declared: DesiredState, sources: Sources, options: ApplyOptions): PlanContext {
   const properties =
     options.commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(options.commandConfig);
   const settings = { ...clientSettings(properties), bootstrap: options.server, clientId: 'millrace-apply' };
@@ -109,7 +109,7 @@ function changesOf(steps: readonly Step[]): Difference[] {
   return steps.flatMap(({ changes }) => changes);
 }
 
-function counted(count: number, noun: string): string {
+function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
@@ -120,7 +120,7 @@ function show({ action, kind, name, details }: Difference, context: Context): vo
 }
 
 /** The lease is taken before the first change, so a rejection leaves the cluster as it was. */
-async function executeLeased(steps: readonly Step[], withLease: WithLease, tell: Say): Promise<void> {
+async function executeLeased(steps: readonly Step[], withLease: WithLease, tell: PrintLine): Promise<void> {
   const leased = steps.filter(({ needsLease }) => needsLease);
   if (leased.length === 0) return execute(steps, tell);
   try {
@@ -136,13 +136,13 @@ async function executeLeased(steps: readonly Step[], withLease: WithLease, tell:
   }
 }
 
-async function execute(steps: readonly Step[], tell: Say, lease?: Lease): Promise<void> {
+async function execute(steps: readonly Step[], tell: PrintLine, lease?: Lease): Promise<void> {
   for (const [at, step] of steps.entries()) {
     try {
       if (step.needsLease) await lease?.confirm();
       await step.execute();
     } catch (error) {
-      const made = counted(changesOf(steps.slice(0, at)).length, 'change');
+      const made = pluralize(changesOf(steps.slice(0, at)).length, 'change');
       const failed = namesText(step.changes.map(({ kind, name }) => printable(`${kind} ${name}`)));
       tell(
         `Stopped after ${made}; ${failed} may be partially changed. Run the command again to apply the remaining ` +
@@ -154,7 +154,7 @@ async function execute(steps: readonly Step[], tell: Say, lease?: Lease): Promis
 }
 
 /** Waits until the changes are visible, so that the next command in a script sees them. */
-async function settle(planning: Planning): Promise<void> {
+async function waitForConvergence(planning: PlanContext): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const left = await firstDifference(planning);
     if (left === undefined) return;
@@ -163,7 +163,7 @@ async function settle(planning: Planning): Promise<void> {
   }
 }
 
-async function firstDifference(planning: Planning): Promise<string | undefined> {
+async function firstDifference(planning: PlanContext): Promise<string | undefined> {
   try {
     const [left] = changesOf((await makePlan({ ...planning, note: () => {}, noteKept: () => {} })).steps);
     return left && `${left.kind} ${left.name} still differs: ${left.details}`;
@@ -174,7 +174,7 @@ async function firstDifference(planning: Planning): Promise<string | undefined> 
   }
 }
 
-function loginTester(settings: ConnectSettings): Planning['authenticates'] {
+function loginTester(settings: ConnectSettings): PlanContext['authenticates'] {
   return async (name, mechanism, password) => {
     if (settings.authenticate === undefined) return undefined;
     const login = async () => new ScramClient(mechanism, { name, password, isToken: false }, digests);

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import type { Kind } from './declared.ts';
+import type { Kind } from './desired-state.ts';
 import { exportAcls, planAcls } from './kinds/acls.ts';
 import { exportBrokers, exportGroups, planBrokers, planGroups } from './kinds/configs.ts';
 import { exportMirrors, planMirrors } from './kinds/mirrors.ts';
@@ -7,16 +7,16 @@ import { exportQuotas, planQuotas } from './kinds/quotas.ts';
 import { exportSchemas, planSchemas } from './kinds/schemas.ts';
 import { exportTopics, planTopics } from './kinds/topics.ts';
 import { exportUsers, planUsers } from './kinds/users.ts';
-import type { Planning, Sources, Step } from './steps.ts';
+import type { PlanContext, Sources, Step } from './steps.ts';
 
-interface KindCalls {
-  plan(planning: Planning): Promise<Step[]>;
+interface KindHandler {
+  plan(planning: PlanContext): Promise<Step[]>;
   /** Exports a section of the file, or undefined if the cluster has no resources of this kind. */
   export(sources: Sources): Promise<object | undefined>;
 }
 
 /** In execution order. ACLs come last, because they may revoke permissions that other steps need. */
-const kinds: Readonly<Record<Kind, KindCalls>> = {
+const kinds: Readonly<Record<Kind, KindHandler>> = {
   brokers: { plan: planBrokers, export: exportBrokers },
   topics: { plan: planTopics, export: exportTopics },
   mirrors: { plan: planMirrors, export: exportMirrors },
@@ -34,7 +34,7 @@ export interface Plan {
   readonly removals: readonly Step[];
 }
 
-export async function makePlan(planning: Planning): Promise<Plan> {
+export async function makePlan(planning: PlanContext): Promise<Plan> {
   let all: Step[] = [];
   for (const [kind, { plan }] of Object.entries(kinds)) {
     if (planning.declared.kinds.has(kind as Kind)) all = all.concat(await plan(planning));

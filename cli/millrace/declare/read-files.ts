@@ -1,23 +1,23 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CommandError } from '../../kit/command-error.ts';
-import { Declared } from './declared.ts';
+import { DesiredState } from './desired-state.ts';
 import { parseFields, readText } from './field.ts';
 import { isJulie, readJulie } from './formats/julie.ts';
-import { isOwn, readOwn } from './formats/own.ts';
+import { isNativeFormat, readNativeFormat } from './formats/own.ts';
 import { isKubernetes, readStrimzi } from './formats/strimzi.ts';
 
 /**
  * Reads files, and the YAML files in folders. Each document's format is detected from its fields. Throws CommandError.
  */
-export function readFiles(paths: readonly string[], secrets?: string): Declared {
-  const declared = new Declared();
+export function readFiles(paths: readonly string[], secrets?: string): DesiredState {
+  const declared = new DesiredState();
   const files = paths.flatMap((path) => filesIn(path, /\.ya?ml$/i) ?? path);
   for (const file of files) {
     for (const root of parseFields(file, readText(file))) {
       if (isKubernetes(root)) readStrimzi(root, declared, secrets);
       else if (isJulie(root)) readJulie(root, declared);
-      else readOwn(root, declared);
+      else readNativeFormat(root, declared);
     }
   }
   const named = new Set(files.map((file) => resolve(file)));
@@ -35,7 +35,7 @@ export function readFiles(paths: readonly string[], secrets?: string): Declared 
 function mayDeclare(file: string): boolean {
   try {
     return parseFields(file, readText(file)).some(
-      (root) => root.isMap && (isKubernetes(root) || isJulie(root) || isOwn(root)),
+      (root) => root.isMap && (isKubernetes(root) || isJulie(root) || isNativeFormat(root)),
     );
   } catch (error) {
     if (error instanceof CommandError) return true;

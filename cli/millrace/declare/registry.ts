@@ -26,16 +26,16 @@ export class Registry {
     const { status, response } = await this.exchange(method, path, body);
     return status === 404 && typeof response?.error_code === 'number' && response.error_code > 40_400
       ? undefined
-      : this.accepted<T>(path, status, response);
+      : this.requireSuccess<T>(path, status, response);
   }
 
   /** Throws CommandError. */
   async call<T>(method: string, path: string, body?: object): Promise<T> {
     const { status, response } = await this.exchange(method, path, body);
-    return this.accepted<T>(path, status, response);
+    return this.requireSuccess<T>(path, status, response);
   }
 
-  private accepted<T>(path: string, status: number, response: Response): T {
+  private requireSuccess<T>(path: string, status: number, response: Response): T {
     if (status === 200) return response as T;
     throw new CommandError(`${this.address}${path}: ${response?.message ?? 'refused'} (status ${status})`);
   }

@@ -1,6 +1,6 @@
 import type { Client } from '../../../client/client.ts';
 import type { ScramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
-import type { Declared } from './declared.ts';
+import type { DesiredState } from './desired-state.ts';
 import type { Registry } from './registry.ts';
 
 /** One difference between the files and the cluster. */
@@ -34,8 +34,8 @@ export interface Sources {
   note(text: string): void;
 }
 
-export interface Planning extends Sources {
-  readonly declared: Declared;
+export interface PlanContext extends Sources {
+  readonly declared: DesiredState;
   /** Secrets are written even if the cluster has them already. */
   readonly setsSecrets: boolean;
   /** The SASL user that this command is authenticated as. */
@@ -52,7 +52,7 @@ export interface Planning extends Sources {
 const maxWeight = 2000;
 
 /** Splits items into lists that each fit into one request. */
-export function inRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
+export function splitIntoRequests<T>(things: readonly T[], weightOf: (thing: T) => number = () => 2): T[][] {
   const lists: T[][] = [];
   let room = 0;
   for (const thing of things) {
@@ -76,7 +76,7 @@ export interface StepKind<T> {
 }
 
 export function stepsOf<T>(things: readonly T[], { changeOf, send, validates, weightOf }: StepKind<T>): Step[] {
-  return inRequests(things, weightOf).map((list) => ({
+  return splitIntoRequests(things, weightOf).map((list) => ({
     changes: list.map(changeOf),
     ...(validates ? { check: () => send(list, true) } : {}),
     execute: () => send(list, false),

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { type Address, addressText } from '../../../client/addresses.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
-import type { Reached } from './probe.ts';
+import type { ProbeResult } from './probe.ts';
 
 /** A line of a node's properties file. */
 export interface PropertyLine {
@@ -11,12 +11,12 @@ export interface PropertyLine {
   readonly line: number | null;
 }
 
-export interface Obstacle {
+export interface Diagnostic {
   readonly what: string;
   readonly advice: string;
 }
 
-export function obstacleAt(address: Address, reached: Exclude<Reached, { kind: 'kafka' }>): Obstacle {
+export function diagnoseProbe(address: Address, reached: Exclude<ProbeResult, { kind: 'kafka' }>): Diagnostic {
   const where = addressText(address);
   switch (reached.kind) {
     case 'unknown-name':
@@ -62,32 +62,32 @@ export function obstacleAt(address: Address, reached: Exclude<Reached, { kind: '
   }
 }
 
-function certificateText({ certificate }: Extract<Reached, { kind: 'tls' }>): string {
+function certificateText({ certificate }: Extract<ProbeResult, { kind: 'tls' }>): string {
   const name = certificate.subject?.CN;
   return name === undefined ? '' : `, with a certificate for ${String(name)} until ${certificate.valid_to}`;
 }
 
 /** Suggests an `advertised.listeners` line with an address that this client can reach. */
-export function nameAddress(
+export function advertisedListenerAdvice(
   asked: Address,
   member: Address & { readonly nodeId: number },
   place: PropertyLine | null,
 ): string {
-  const file = place === null ? `the properties file of node ${member.nodeId}` : placeText(place);
+  const file = place === null ? `the properties file of node ${member.nodeId}` : locationText(place);
   // If the hosts match, only the port can be wrong, and the bootstrap port is known to work.
   const port = asked.host === member.host ? asked.port : member.port;
   const line = `advertised.listeners=PLAINTEXT://${addressText({ host: asked.host, port })}`;
   const why =
-    isOwnMachine(member.host) && !isOwnMachine(asked.host)
+    isLoopback(member.host) && !isLoopback(asked.host)
       ? `${member.host} always refers to the local machine, so only clients on the broker's machine can connect.`
       : 'Clients connect to the address that a broker advertises.';
   return `${why} In ${file}, set for the listener that this client uses: ${line} (keep the other listeners in the list), and restart the node.`;
 }
 
-function placeText({ file, line }: PropertyLine): string {
+function locationText({ file, line }: PropertyLine): string {
   return line === null ? `${file} (the key is not set yet)` : `${file}, line ${line}`;
 }
 
-function isOwnMachine(host: string): boolean {
+function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }

@@ -9,9 +9,9 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { warningsOf } from '../scrub/warnings.ts';
-import { nameAddress, type Obstacle, obstacleAt, type PropertyLine } from './advice.ts';
+import { advertisedListenerAdvice, type Diagnostic, diagnoseProbe, type PropertyLine } from './advice.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
-import { type Protection, probeTimeoutMs, reach, resolveName } from './probe.ts';
+import { probe, probeTimeoutMs, resolveName, type SecuritySettings } from './probe.ts';
 import { quorumWarnings } from './quorum-warnings.ts';
 
 export interface Finding {
@@ -31,13 +31,13 @@ interface Member extends Address {
 export async function* examine(
   address: Address,
   placeOf: (nodeId: number) => PropertyLine | null,
-  protection: Protection = {},
+  protection: SecuritySettings = {},
 ): AsyncGenerator<Finding, void, void> {
   const addresses = await resolveName(address.host);
   if (addresses !== null && isIP(address.host) === 0) yield good(`${address.host} is ${addresses.join(', ')}`);
-  const reached = await reach(address, protection);
+  const reached = await probe(address, protection);
   if (reached.kind !== 'kafka') {
-    yield bad(obstacleAt(address, reached));
+    yield bad(diagnoseProbe(address, reached));
     return;
   }
   const { broker } = reached;
@@ -62,9 +62,9 @@ async function* examineMembers(
   address: Address,
   broker: KnownBroker,
   placeOf: (nodeId: number) => PropertyLine | null,
-  protection: Protection,
+  protection: SecuritySettings,
 ): AsyncGenerator<Finding, void, void> {
-  const response = await askMetadata(broker);
+  const response = await fetchMetadata(broker);
   if (response === null) {
     yield bad({
       what: `${addressText(address)} closes the connection on a request for cluster metadata`,
@@ -89,8 +89,8 @@ async function* examineMembers(
 }
 
 /** Reports corruption that the broker has found, if the caller may describe the cluster. */
-async function* examineLogs(member: Member, protection: Protection): AsyncGenerator<Finding, void, void> {
-  const reached = await reach(member, protection);
+async function* examineLogs(member: Member, protection: SecuritySettings): AsyncGenerator<Finding, void, void> {
+  const reached = await probe(member, protection);
   if (reached.kind !== 'kafka') return;
   const { broker } = reached;
   try {
@@ -109,7 +109,7 @@ async function* examineLogs(member: Member, protection: Protection): AsyncGenera
 }
 
 /** Reports on the mirrors that the caller may describe, if any. */
-async function* examineMirrors(address: Address, broker: KnownBroker, protection: Protection) {
+async function* examineMirrors(address: Address, broker: KnownBroker, protection: SecuritySettings) {
   if (!broker.serves(apiKey.DescribeLogDirs) || broker.versionOf(apiKey.DescribeLogDirs) < 2) return;
   try {
     const request = { topics: [], describeMirrors: true as const };
@@ -144,7 +144,7 @@ async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGener
   }
 }
 
-async function askMetadata(
+async function fetchMetadata(
   broker: KnownBroker,
 ): Promise<{ readonly clusterId: string | null; readonly members: readonly Member[] } | null> {
   try {
@@ -162,13 +162,13 @@ async function examineMember(
   member: Member,
   clusterId: string | null,
   placeOf: (nodeId: number) => PropertyLine | null,
-  protection: Protection,
+  protection: SecuritySettings,
 ): Promise<Finding> {
   const where = addressText(member);
-  const reached = await reach(member, protection);
-  const advice = nameAddress(asked, member, placeOf(member.nodeId));
+  const reached = await probe(member, protection);
+  const advice = advertisedListenerAdvice(asked, member, placeOf(member.nodeId));
   if (reached.kind !== 'kafka') {
-    const { what } = obstacleAt(member, reached);
+    const { what } = diagnoseProbe(member, reached);
     return bad({
       what: `broker ${member.nodeId} tells clients to connect to ${where}, but ${what}`,
       advice: kerberosAdvice(what) ?? advice,
@@ -198,4 +198,4 @@ async function hasIdentityMismatch(broker: KnownBroker, nodeId: number, clusterI
 }
 
 const good = (what: string): Finding => ({ isGood: true, what });
-const bad = ({ what, advice }: Obstacle): Finding => ({ isGood: false, what, advice });
+const bad = ({ what, advice }: Diagnostic): Finding => ({ isGood: false, what, advice });

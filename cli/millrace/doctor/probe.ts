@@ -19,7 +19,7 @@ const options: ConnectionOptions = {
   maxResponseBytes: 64 * 1024 * 1024,
 };
 
-export type Reached =
+export type ProbeResult =
   | { readonly kind: 'kafka'; readonly broker: KnownBroker }
   | { readonly kind: 'unknown-name'; readonly why: string }
   | { readonly kind: 'refused' | 'silent' | 'unreachable'; readonly why: string }
@@ -40,10 +40,10 @@ export async function resolveName(host: string): Promise<readonly string[] | nul
 }
 
 /** The client's settings for TLS and authentication. */
-export type Protection = Pick<ConnectSettings, 'tls' | 'authenticate'>;
+export type SecuritySettings = Pick<ConnectSettings, 'tls' | 'authenticate'>;
 
 /** Connects as a client would. The caller must close the connection. */
-export async function reach(address: Address, { tls, authenticate }: Protection): Promise<Reached> {
+export async function probe(address: Address, { tls, authenticate }: SecuritySettings): Promise<ProbeResult> {
   if ((await resolveName(address.host)) === null) {
     return { kind: 'unknown-name', why: `this machine cannot resolve the name ${address.host}` };
   }
@@ -57,11 +57,11 @@ export async function reach(address: Address, { tls, authenticate }: Protection)
     if (isRefused || (error instanceof NoResponse && error.reason === 'insecure')) {
       return { kind: 'insecure', why: error.message };
     }
-    return (await speaksTls(address)) ?? (await speaksHttp(address)) ?? { kind: 'mute', why: error.message };
+    return (await probeTls(address)) ?? (await probeHttp(address)) ?? { kind: 'mute', why: error.message };
   }
 }
 
-function unreachable(address: Address, error: NoResponse): Reached {
+function unreachable(address: Address, error: NoResponse): ProbeResult {
   const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
   const where = addressText(address);
   if (code === 'ECONNREFUSED') return { kind: 'refused', why: `nothing listens on ${where}` };
@@ -69,11 +69,11 @@ function unreachable(address: Address, error: NoResponse): Reached {
   return { kind: 'unreachable', why: error.message };
 }
 
-function speaksTls({ host, port }: Address): Promise<Reached | null> {
+function probeTls({ host, port }: Address): Promise<ProbeResult | null> {
   return new Promise((resolve) => {
     // Nothing is sent over this connection, so it is safe to accept and report an untrusted certificate.
     const socket = connectTls({ host, port, rejectUnauthorized: false, timeout: probeTimeoutMs });
-    const end = (result: Reached | null): void => {
+    const end = (result: ProbeResult | null): void => {
       socket.destroy();
       resolve(result);
     };
@@ -89,10 +89,10 @@ function speaksTls({ host, port }: Address): Promise<Reached | null> {
 
 const noCertificate = {} as PeerCertificate;
 
-function speaksHttp(address: Address): Promise<Reached | null> {
+function probeHttp(address: Address): Promise<ProbeResult | null> {
   return new Promise((resolve) => {
     const socket = connectPlain({ ...address, timeout: probeTimeoutMs });
-    const end = (result: Reached | null): void => {
+    const end = (result: ProbeResult | null): void => {
       socket.destroy();
       resolve(result);
     };

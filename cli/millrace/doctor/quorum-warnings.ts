@@ -1,21 +1,21 @@
 /** Warns about unavailable voters, since one more failure may then cost the quorum its majority. */
 import { type LostVoter, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
-import type { Obstacle } from './advice.ts';
+import type { Diagnostic } from './advice.ts';
 
 /** @param server a broker's address, for the commands that the advice names. */
-export function quorumWarnings(members: readonly QuorumMember[], server: string): Obstacle[] {
+export function quorumWarnings(members: readonly QuorumMember[], server: string): Diagnostic[] {
   const lost = lostVoters(members);
   const voters = members.filter(({ role }) => role !== 'observer').length;
   const left = voters - lost.length;
   const majority = Math.floor(voters / 2) + 1;
   const risk = left > majority ? '' : ' The cluster stops when another one fails.';
   return lost.map((voter) => ({
-    what: `controller ${voter.id} ${faultOf(voter)}: ${left} of ${voters} voters are left.${risk}`,
+    what: `controller ${voter.id} ${problemText(voter)}: ${left} of ${voters} voters are left.${risk}`,
     advice: adviceFor(voter, server),
   }));
 }
 
-function faultOf({ isReplaced }: LostVoter): string {
+function problemText({ isReplaced }: LostVoter): string {
   return isReplaced
     ? 'is not a voter, because the quorum still lists its former directory'
     : 'does not respond, but still counts as a voter';

@@ -4,7 +4,7 @@ import { bodyLimit } from 'hono/body-limit';
 import type { AddedFault } from '../../../embed/added-fault.ts';
 import type { FaultRule } from '../../../embed/fault-types.ts';
 import type { EmbeddedCluster } from '../../../embed/local-cluster.ts';
-import { namesThisMachine } from '../../../engine/io/net/loopback.ts';
+import { isAllowedHost } from '../../../engine/io/net/loopback.ts';
 import { FieldReader } from '../../../faults/field-reader.ts';
 
 const maxBodyBytes = 64 * 1024;
@@ -58,7 +58,7 @@ export function faultApi(cluster: EmbeddedCluster): Hono {
   const app = new Hono();
   // The API has no authentication, so web pages in the user's browser must not reach it.
   app.use(async (context, next) => {
-    const isLocal = context.req.header('origin') === undefined && namesThisMachine(context.req.header('host'));
+    const isLocal = context.req.header('origin') === undefined && isAllowedHost(context.req.header('host'));
     return isLocal ? next() : context.json({ error: 'requests from web pages and other hosts are refused' }, 403);
   });
   const tooLarge = { error: `the body is larger than ${maxBodyBytes} bytes` };

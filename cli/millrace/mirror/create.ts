@@ -7,8 +7,8 @@ import {
   changeMirror,
   checkNewMirror,
   createMirror,
-  firstDefinition,
-  refuseStopped,
+  initialDefinition,
+  requireNotStopped,
 } from '../../../operations/mirror/definitions.ts';
 import { creationFailure, startFailure, untilStarted } from '../../../operations/mirror/first-run.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
@@ -26,7 +26,7 @@ export async function create(command: Command, context: Context): Promise<void> 
   await context.withClient(command, async (client) => {
     const source = await connectSource(client, mirror.options.bootstrapServers, mirror.properties);
     await source.client.close();
-    const definition = firstDefinition(mirror.options, source.clusterId);
+    const definition = initialDefinition(mirror.options, source.clusterId);
     await checkNewMirror(client, name, definition);
     report.unconfirmed((await createMirror(client, name, definition, mirror.properties)).unconfirmed);
     report.say(`Created mirror ${name} of cluster ${definition.sourceClusterId}.`);
@@ -45,7 +45,7 @@ export async function alter(command: Command, context: Context): Promise<void> {
   }
   await context.withClient(command, async (client) => {
     const change = async (current: MirrorDefinition) => {
-      refuseStopped(name, current);
+      requireNotStopped(name, current);
       if (properties !== undefined) await checkSameSource(client, { ...current, ...changes }, properties);
       else await checkKeptProperties(client, name, current, changes, 'Give them again with --source-config.');
       return changes;

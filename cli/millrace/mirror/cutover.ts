@@ -8,14 +8,14 @@ import { isTopicStopped, type MirrorDefinition } from '../../../engine/base/mirr
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { changeMirror, requireCurrentLevel } from '../../../operations/mirror/definitions.ts';
-import { type OpenedTopics, openTopics, type Waiting } from '../../../operations/mirror/open-topics.ts';
+import { type CutoverWaitOptions, type OpenedTopics, openTopics } from '../../../operations/mirror/open-topics.ts';
 import { checkCutoverAccess, limitedTo } from '../../../operations/mirror/promotion.ts';
 import { type MirrorStatus, readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics, stoppingTopics } from '../../../operations/mirror/stopping.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
-import { MirrorOutput, shortened } from './report.ts';
+import { MirrorOutput, truncateLines } from './report.ts';
 
 interface CutoverResult extends OpenedTopics {
   readonly durationMs: number;
@@ -87,7 +87,7 @@ export class Cutover {
     this.report.unconfirmed(unconfirmed);
   }
 
-  waiting({ signal }: CommandSignals): Waiting {
+  waiting({ signal }: CommandSignals): CutoverWaitOptions {
     return { timeoutMs: this.report.timeoutMs, signal, onWait: (reasons) => this.report.waiting(reasons) };
   }
 
@@ -126,7 +126,7 @@ export class Cutover {
     );
     report.unconfirmed(unconfirmed);
     if (readOnly.length === 0) return;
-    for (const line of shortened(readOnly.map(({ topic, reason }) => `${topic} is still read-only: ${reason}`))) {
+    for (const line of truncateLines(readOnly.map(({ topic, reason }) => `${topic} is still read-only: ${reason}`))) {
       report.note(line);
     }
     this.noteRerun();

@@ -6,7 +6,7 @@ import { gapsIn, type MirrorStatus, skippedIn, sum } from '../../../operations/m
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
 import { Cutover } from './cutover.ts';
-import { shortened, timeText } from './report.ts';
+import { timeText, truncateLines } from './report.ts';
 
 export async function failover(command: Command, context: Context): Promise<void> {
   await context.withClient(command, async (client) => {
@@ -43,7 +43,7 @@ function risksOf({ definition, topics, sync }: MirrorStatus): string[] {
       ({ partition, endOffset, message }) => `${topic}-${partition} failed at offset ${endOffset}: ${message}`,
     ),
   );
-  lines.push(...shortened(failed), ...shortened([...skippedIn(sync), ...gapsIn(topics)]));
+  lines.push(...truncateLines(failed), ...truncateLines([...skippedIn(sync), ...gapsIn(topics)]));
   const late = topics.filter(({ startingLate }) => startingLate > 0).map(({ topic }) => topic);
   if (late.length > 0) lines.push(`The source's oldest records are missing in ${namesText(late)}.`);
   if (!sync?.some((each) => each.task === 'topics' && (each.succeededAtMs ?? each.storedSuccessMs)))

@@ -7,9 +7,9 @@ import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import {
   changeMirror,
-  refuseStopped,
   removeMirror,
   requireCurrentLevel,
+  requireNotStopped,
   setMirrorState,
 } from '../../../operations/mirror/definitions.ts';
 import { startFailure } from '../../../operations/mirror/first-run.ts';
@@ -33,7 +33,7 @@ async function resumeTopics(command: Command, context: Context, patterns: readon
   const name = command.args[0]!;
   await context.withClient(command, async (client) => {
     const { definition } = await readMirrorStatus(client, name);
-    refuseStopped(name, definition);
+    requireNotStopped(name, definition);
     if (definition.state === 'PAUSED')
       throw new CommandError(`Mirror ${name} is paused; resume it without --topics first`);
     await requireCurrentLevel(client, definition, '--topics');
@@ -85,7 +85,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
   const report = new MirrorOutput(command, context);
   const name = command.args[0]!;
   const deletesTopics = command.opts<{ deleteTopics?: true }>().deleteTopics === true;
-  const refuseReadOnly = (topics: readonly string[]): void => {
+  const requireWritable = (topics: readonly string[]): void => {
     if (topics.length === 0) return;
     const ways = `\`millrace mirror promote ${name}\` or \`failover\` makes them writable, and --delete-topics deletes them`;
     throw new CommandError(`Mirror ${name} has read-only topics (${namesText(topics)}). ${ways}.`);
@@ -93,7 +93,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
   await context.withClient(command, async (client) => {
     const status = await readMirrorStatus(client, name);
     const shown = status.topics.map(({ topic }) => topic);
-    if (!deletesTopics) refuseReadOnly(shown);
+    if (!deletesTopics) requireWritable(shown);
     else if (shown.length > 0) {
       await checkDeleteAccess(client, shown);
       await report.confirm(`Delete ${countText(shown.length, 'topic')} with all records (${namesText(shown)})?`);
@@ -114,7 +114,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
     // The coordinator may have created more topics before it stopped.
     const topics = await readOnlyTopics(client, name);
     const deletedTopics = topics.map((topic) => topic.name);
-    if (!deletesTopics) refuseReadOnly(deletedTopics);
+    if (!deletesTopics) requireWritable(deletedTopics);
     await deleteTopics(client, topics);
     await removeMirror(client, name);
     report.result({ name, deletedTopics });

@@ -49,7 +49,7 @@ export function parseNames(text: string, earlier: readonly string[] = []): strin
 }
 
 /** Like `parsePatterns`, but rejects an empty list, which these commands would treat as the whole mirror. */
-export function parseSomePatterns(text: string, earlier: readonly string[] = []): string[] {
+export function parseNonEmptyPatterns(text: string, earlier: readonly string[] = []): string[] {
   const patterns = parsePatterns(text, earlier);
   if (patterns.length === 0) throw new InvalidArgumentError('A pattern is missing.');
   return patterns;

@@ -13,7 +13,7 @@ import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, printable } from '../context.ts';
 import { exactDurationText } from '../units.ts';
 import { Cutover } from './cutover.ts';
-import { shortened, timeText } from './report.ts';
+import { timeText, truncateLines } from './report.ts';
 
 interface PromoteFlags {
   readonly fence?: true;
@@ -49,12 +49,12 @@ export async function promote(command: Command, context: Context): Promise<void>
     let exceptions: string[] = [];
     const verify = async (definition: MirrorDefinition) => {
       verified = await verifyPromotion(client, request, cutover.waiting(signals));
-      if (signals.signal.aborted) throw notPromoted(name, 'the command was interrupted', []);
+      if (signals.signal.aborted) throw promotionError(name, 'the command was interrupted', []);
       if (verified !== null && verified.blockers.length > 0) {
         const reason = verified.isFatal ? 'waiting cannot help' : `${exactDurationText(report.timeoutMs)} have passed`;
-        throw notPromoted(name, reason, verified.blockers);
+        throw promotionError(name, reason, verified.blockers);
       }
-      exceptions = exceptionsOf(definition, verified?.topics ?? [], waived);
+      exceptions = waivedChecks(definition, verified?.topics ?? [], waived);
       return verified?.topics ?? status.topics.map(({ topic }) => topic);
     };
     try {
@@ -85,7 +85,7 @@ export async function promote(command: Command, context: Context): Promise<void>
 }
 
 /** Lists the checks that the operator has waived. */
-function exceptionsOf(definition: MirrorDefinition, topics: readonly string[], waived: Waivers): string[] {
+function waivedChecks(definition: MirrorDefinition, topics: readonly string[], waived: Waivers): string[] {
   const named = (what: string, names: readonly string[]) =>
     names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];
   return [
@@ -98,7 +98,7 @@ function exceptionsOf(definition: MirrorDefinition, topics: readonly string[], w
   ];
 }
 
-function notPromoted(name: string, reason: string, blockers: readonly string[]): CommandError {
-  const lines = shortened(blockers).map((blocker) => `\n  ${printable(blocker)}`);
+function promotionError(name: string, reason: string, blockers: readonly string[]): CommandError {
+  const lines = truncateLines(blockers).map((blocker) => `\n  ${printable(blocker)}`);
   return new CommandError(`Mirror ${name} was not promoted, and is unchanged: ${reason}.${lines.join('')}`);
 }

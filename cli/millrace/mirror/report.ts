@@ -40,7 +40,7 @@ export class MirrorOutput {
   }
 
   list(lines: readonly string[]): void {
-    for (const line of shortened(lines)) this.say(`  ${line}`);
+    for (const line of truncateLines(lines)) this.say(`  ${line}`);
   }
 
   table(rows: readonly Row[]): void {
@@ -62,7 +62,7 @@ export class MirrorOutput {
     const text = reasons.join('\n');
     if (text === this.lastWait.text || performance.now() - this.lastWait.atMs < waitNoteIntervalMs) return;
     this.lastWait = { text, atMs: performance.now() };
-    for (const reason of shortened(reasons, 5)) this.note(`waiting: ${reason}`);
+    for (const reason of truncateLines(reasons, 5)) this.note(`waiting: ${reason}`);
   }
 
   problems(problems: readonly MirrorProblem[]): void {
@@ -87,7 +87,7 @@ export class MirrorOutput {
   }
 }
 
-export function shortened(lines: readonly string[], max = maxLines): readonly string[] {
+export function truncateLines(lines: readonly string[], max = maxLines): readonly string[] {
   if (lines.length <= max) return lines;
   return [...lines.slice(0, max), `and ${(lines.length - max).toLocaleString('en')} more`];
 }

@@ -1,6 +1,6 @@
 /** Connects the CLI to a mirror's source cluster, with the same client properties that the brokers use. */
 import { unescape as decoded } from 'node:querystring';
-import { isError } from '../../../client/ask-leaders.ts';
+import { isError } from '../../../client/call-leaders.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { trimmed } from '../../../client/client-properties.ts';
 import { NoResponse } from '../../../client/errors.ts';
@@ -91,10 +91,10 @@ export async function connectSource(
 /** Throws CommandError unless these properties reach the cluster that the mirror has copied so far. */
 export async function checkSameSource(client: Client, next: MirrorDefinition, properties: ClientProperties) {
   await using source = await connectSource(client, next.bootstrapServers, properties);
-  refuseOtherSource(source, next);
+  requireSameSource(source, next);
 }
 
-export function refuseOtherSource(source: SourceCluster, next: MirrorDefinition): void {
+export function requireSameSource(source: SourceCluster, next: MirrorDefinition): void {
   if (source.clusterId === next.sourceClusterId) return;
   const found = `${next.bootstrapServers} is cluster ${source.clusterId}`;
   throw new CommandError(`${found}, but the source of the mirror is cluster ${next.sourceClusterId}`);

@@ -1,7 +1,7 @@
 /** `millrace mirror verify`. It is a client of both clusters, and changes neither. */
 
 import type { Command } from 'commander';
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { KnownTopic } from '../../../client/cluster.ts';
 import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
 import { zeroUuid } from '../../../engine/base/brands.ts';
@@ -12,7 +12,7 @@ import { groupSelection, schemasTopic, topicSelection } from '../../../mirror/sy
 import { requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
-import { inPieces } from '../../../operations/in-pieces.ts';
+import { inChunks } from '../../../operations/in-chunks.ts';
 import { sourceGaps } from '../../../operations/mirror/source-gaps.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics } from '../../../operations/mirror/stopping.ts';
@@ -21,7 +21,7 @@ import { verifyGroup } from '../../../operations/mirror/verify-offsets.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput, timeText } from './report.ts';
-import { connectSource, readSourceProperties, refuseOtherSource } from './source.ts';
+import { connectSource, readSourceProperties, requireSameSource } from './source.ts';
 
 interface VerifyFlags {
   readonly sourceConfig?: string;
@@ -54,7 +54,7 @@ export async function verify(command: Command, context: Context): Promise<void> 
   await context.withClient(command, async (local) => {
     const { definition, topics: mirrored } = await readMirrorStatus(local, name);
     await using source = await connectSource(local, definition.bootstrapServers, properties);
-    refuseOtherSource(source, definition);
+    requireSameSource(source, definition);
     const verification = { source: source.client, local, definition, timeoutMs: flags.timeout ?? 30_000 };
     const theirs = new Map((await source.client.admin.allTopics()).map((topic) => [topic.name, topic]));
     const listed = theirs.keys().filter((topic) => topic !== schemasTopic || definition.schemaRegistryUrl === null);
@@ -104,7 +104,7 @@ async function compareTopic(
     isCompacted: configValue(configs, 'cleanup.policy')?.includes('compact') === true,
     hasSourceId: theirs.id !== zeroUuid,
   };
-  for (const some of inPieces(theirs.partitions, requestsAtOnce)) {
+  for (const some of inChunks(theirs.partitions, requestsAtOnce)) {
     const results = await Promise.all(
       some.map(async ({ partition }) => ({
         partition,

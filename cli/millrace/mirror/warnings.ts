@@ -3,10 +3,10 @@ import { lacksMirroring } from '../../../operations/mirror/brokers.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import { type MirrorStatus, readMirrorStatuses } from '../../../operations/mirror/status.ts';
 import { printable } from '../context.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 
 /** For `millrace status` and `millrace doctor`, which also run against brokers without mirroring. */
-export async function mirrorWarnings(client: Client): Promise<Obstacle[]> {
+export async function mirrorWarnings(client: Client): Promise<Diagnostic[]> {
   let statuses: MirrorStatus[] = [];
   try {
     statuses = await readMirrorStatuses(client);

@@ -5,8 +5,8 @@ import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { countText } from '../../../operations/count-text.ts';
-import { emptyBroker } from '../../../operations/node/drain.ts';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import { drainBroker } from '../../../operations/node/drain.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
 import {
   hostOf,
@@ -23,7 +23,7 @@ import { localDaemon, runShell } from './switches.ts';
 import { mayChangeVoters, removeVoterOf } from './votes.ts';
 
 export async function decommissionNode(
-  work: NodeWork,
+  work: NodeOperation,
   id: number,
   moving: RunSettings,
   removes: boolean,
@@ -38,7 +38,7 @@ export async function decommissionNode(
   }
   const isBroker = isKnown(id, survey, []);
   if (removes) announceRemoval(work, id, isVoter ? voters.length - 1 : null);
-  if (isBroker) await emptyBroker(work, id, moving, isUpIn(survey, id));
+  if (isBroker) await drainBroker(work, id, moving, isUpIn(survey, id));
   if (!removes) {
     const again = isBroker ? `, and \`millrace node add ${id}\` fills it again` : '';
     work.say(`Node ${id} has no partitions. --remove takes it out of the cluster${again}.`);
@@ -52,14 +52,14 @@ export async function decommissionNode(
     work.say(
       `Broker ${id} is down, so any cordon on it remains. \`millrace node add ${id}\` removes it from a later broker ${id}.`,
     );
-  if (isBroker) await refuseLateReplicas(work, id);
+  if (isBroker) await requireNoNewReplicas(work, id);
   if (isVoter) await removeVoterOf(work, id);
   await unregister(work, id, isBroker, isVoter);
   work.say(`Node ${id} has left the cluster.`);
 }
 
 /** @param votersLeft null if the node is not a voter. */
-function announceRemoval(work: NodeWork, id: number, votersLeft: number | null): void {
+function announceRemoval(work: NodeOperation, id: number, votersLeft: number | null): void {
   work.say(
     `Node ${id} will be stopped, and will lose its registration${votersLeft === null ? '' : ' and its quorum membership'}.`,
   );
@@ -69,7 +69,7 @@ function announceRemoval(work: NodeWork, id: number, votersLeft: number | null):
 }
 
 /** A topic may be created between the removal of the cordon and the stop. */
-async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
+async function requireNoNewReplicas(work: NodeOperation, id: number): Promise<void> {
   const late = [...(await work.survey()).partitions.values()].filter(({ replicas }) => replicas.includes(id));
   if (late.length === 0) return;
   throw new CommandError(
@@ -77,7 +77,7 @@ async function refuseLateReplicas(work: NodeWork, id: number): Promise<void> {
   );
 }
 
-async function removeOneOfTwoVoters(work: NodeWork, id: number, isUp: boolean): Promise<void> {
+async function removeOneOfTwoVoters(work: NodeOperation, id: number, isUp: boolean): Promise<void> {
   const key = 'controller.quorum.auto.join.enable';
   if (isUp && (await readSetting(work, id, key)) === 'true') {
     throw new CommandError(
@@ -87,7 +87,7 @@ async function removeOneOfTwoVoters(work: NodeWork, id: number, isUp: boolean): 
   await removeVoterOf(work, id);
 }
 
-async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker: boolean): Promise<void> {
+async function stop(work: NodeOperation, id: number, survey: ClusterSurvey, isBroker: boolean): Promise<void> {
   const { stopWith } = work.flags;
   const daemon = stopWith === undefined ? await localDaemon(work, id, survey.clusterId) : null;
   await untilSafeToStop(work, id);
@@ -103,7 +103,7 @@ async function stop(work: NodeWork, id: number, survey: ClusterSurvey, isBroker:
   });
 }
 
-async function unregister(work: NodeWork, id: number, isBroker: boolean, isVoter: boolean): Promise<void> {
+async function unregister(work: NodeOperation, id: number, isBroker: boolean, isVoter: boolean): Promise<void> {
   work.say(`Removing the registration of node ${id}.`);
   await work.cluster.confirmLease();
   if (isBroker) {

@@ -4,7 +4,7 @@ import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { fillBroker } from '../../../operations/node/drain.ts';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
 import { isKnown, isUpIn, waitUntilRecovered } from '../../../operations/node/steps.ts';
 import { CommandError } from '../../kit/command-error.ts';
@@ -12,7 +12,7 @@ import { readBrokerConfig } from '../../kit/properties-file.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { formatNode } from '../cluster/prepare.ts';
 import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
-import { runShell, startHere } from './switches.ts';
+import { runShell, startLocally } from './switches.ts';
 import { addVoterFor, mayChangeVoters } from './votes.ts';
 
 /** The initial state of the local node and the cluster. */
@@ -26,7 +26,7 @@ interface JoiningNode {
   readonly runs: boolean;
 }
 
-async function inspectNode(work: NodeWork, file: string): Promise<JoiningNode> {
+async function inspectNode(work: NodeOperation, file: string): Promise<JoiningNode> {
   const config = readBrokerConfig(file);
   const { nodeId: id } = config;
   const [directories, survey, members] = [await readDirectories(config), await work.survey(), await work.members()];
@@ -47,7 +47,7 @@ async function inspectNode(work: NodeWork, file: string): Promise<JoiningNode> {
 }
 
 /** Formats the node, starts it and adds it as a voter, skipping completed steps. */
-async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: JoiningNode): Promise<void> {
+async function bringUp(work: NodeOperation, { file, config, empty, survey, runs }: JoiningNode): Promise<void> {
   const { nodeId: id } = config;
   const { startWith } = work.flags;
   if (empty.length > 0) {
@@ -59,27 +59,27 @@ async function bringUp(work: NodeWork, { file, config, empty, survey, runs }: Jo
     );
   }
   if (runs || runningNodes().some((each) => each.file === resolve(file))) work.say(`Node ${id} is already running.`);
-  else if (startWith === undefined) await startHere(work, id, [file]);
-  else await runShell(work, startWith, id, hostOfOwn(config));
+  else if (startWith === undefined) await startLocally(work, id, [file]);
+  else await runShell(work, startWith, id, advertisedHost(config));
   if (!config.isController) return;
   const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
   await addVoterFor(work, id, own!.meta!.directoryId, config.originals);
   work.say(`Node ${id} is a voter.`);
 }
 
-function hostOfOwn({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
+function advertisedHost({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
   return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
 }
 
 /** @param fill null leaves the partitions where they are. */
-export async function addNode(work: NodeWork, fileOrId: string | number, fill: RunSettings | null): Promise<void> {
+export async function addNode(work: NodeOperation, fileOrId: string | number, fill: RunSettings | null): Promise<void> {
   const { id, isBroker } =
     typeof fileOrId === 'string' ? await addFromFile(work, fileOrId) : { id: fileOrId, isBroker: true };
   if (isBroker) await fillBroker(work, id, fill);
   work.say(`Node ${id} is part of the cluster.`);
 }
 
-async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; isBroker: boolean }> {
+async function addFromFile(work: NodeOperation, file: string): Promise<{ id: number; isBroker: boolean }> {
   const newcomer = await inspectNode(work, file);
   const { nodeId: id, isBroker } = newcomer.config;
   if (newcomer.isKnown && newcomer.empty.length > 0) {
@@ -90,7 +90,7 @@ async function addFromFile(work: NodeWork, file: string): Promise<{ id: number; 
   return { id, isBroker };
 }
 
-export async function replaceNode(work: NodeWork, file: string): Promise<void> {
+export async function replaceNode(work: NodeOperation, file: string): Promise<void> {
   const newcomer = await inspectNode(work, file);
   const { nodeId: id, isBroker } = newcomer.config;
   if (!newcomer.isKnown) throw new CommandError(`The cluster has no node ${id}. \`millrace node add\` adds a new one.`);

@@ -1,7 +1,7 @@
 /** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isCaughtUp, quorumRisks, votersIn } from '../../../operations/node/safety.ts';
 import {
   hostOf,
@@ -14,10 +14,10 @@ import {
   waitUntilRecovered,
 } from '../../../operations/node/steps.ts';
 import { CommandError } from '../../kit/command-error.ts';
-import { localDaemon, type NodeSwitch, runShell } from './switches.ts';
+import { localDaemon, type NodeControl, runShell } from './switches.ts';
 
 /** @param named null for all running nodes. */
-export async function restartNodes(work: NodeWork, named: readonly number[] | null): Promise<void> {
+export async function restartNodes(work: NodeOperation, named: readonly number[] | null): Promise<void> {
   const [survey, members] = [await work.survey(), await work.members()];
   const running = [
     ...survey.brokers.filter(({ isUp }) => isUp),
@@ -26,17 +26,17 @@ export async function restartNodes(work: NodeWork, named: readonly number[] | nu
   const active = members.find(({ role }) => role === 'active')?.id;
   // Restart the active controller last, so that only one election is needed.
   const all = running.map(({ id }) => id).sort((a, b) => Number(a === active) - Number(b === active) || a - b);
-  const switches = new Map<number, NodeSwitch>();
+  const switches = new Map<number, NodeControl>();
   // Check all nodes up front, so that the restart does not fail halfway.
   for (const id of new Set(named ?? all)) {
     if (!isKnown(id, survey, members)) throw new CommandError(`The cluster has no node ${id}.`);
-    switches.set(id, await switchOf(work, id, survey));
+    switches.set(id, await controlFor(work, id, survey));
     rejectPermanentRisks(work, id, await readRisks(work, id));
   }
   for (const [id, nodeSwitch] of switches) await restart(work, id, nodeSwitch, isKnown(id, survey, []));
 }
 
-async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Promise<NodeSwitch> {
+async function controlFor(work: NodeOperation, id: number, survey: ClusterSurvey): Promise<NodeControl> {
   const { stopWith, startWith } = work.flags;
   if (stopWith !== undefined && startWith !== undefined) {
     const host = await hostOf(work, id, survey);
@@ -56,7 +56,7 @@ async function switchOf(work: NodeWork, id: number, survey: ClusterSurvey): Prom
   );
 }
 
-async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBroker: boolean): Promise<void> {
+async function restart(work: NodeOperation, id: number, nodeSwitch: NodeControl, isBroker: boolean): Promise<void> {
   await untilSafeToStop(work, id);
   const members = await work.members();
   const isVoter = votersIn(members).some((each) => each.id === id);
@@ -80,7 +80,7 @@ async function restart(work: NodeWork, id: number, nodeSwitch: NodeSwitch, isBro
 }
 
 /** A stopped voter still appears live for a few seconds, so wait until it fetches again. */
-async function waitForVoterFetch(work: NodeWork, id: number): Promise<void> {
+async function waitForVoterFetch(work: NodeOperation, id: number): Promise<void> {
   let firstSeenMs: number | undefined;
   await work.waitFor(`controller ${id} is back`, async () => {
     const voter = votersIn(await work.members()).find((each) => each.id === id);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { workFolder } from '../../kit/installation.ts';
 import { readBrokerConfig } from '../../kit/properties-file.ts';
@@ -13,13 +13,13 @@ import { startDaemon } from '../../kit/server/start-daemon.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { readDirectories } from './directories.ts';
 
-export interface NodeSwitch {
+export interface NodeControl {
   stop(): Promise<void>;
   start(): Promise<void>;
 }
 
 /** The host comes from the cluster, so it is passed as a variable and never becomes part of the command. */
-export async function runShell(work: NodeWork, command: string, id: number, host: string): Promise<void> {
+export async function runShell(work: NodeOperation, command: string, id: number, host: string): Promise<void> {
   work.say(`Running for node ${id}: ${command}`);
   const env = { ...process.env, NODE_ID: String(id), NODE_HOST: host };
   const [code, signal] = await once(spawn(command, { shell: true, stdio: 'inherit', env }), 'exit');
@@ -27,7 +27,7 @@ export async function runShell(work: NodeWork, command: string, id: number, host
 }
 
 /** Throws CommandError. */
-export async function startHere(work: NodeWork, id: number, words: readonly string[]): Promise<void> {
+export async function startLocally(work: NodeOperation, id: number, words: readonly string[]): Promise<void> {
   work.say(`Starting node ${id} in the background.`);
   await startDaemon(words);
 }
@@ -36,7 +36,7 @@ export async function startHere(work: NodeWork, id: number, words: readonly stri
  * Finds a local node started by `kafka-server-start.sh -daemon`. Nodes under systemd or another supervisor have no PID
  * file, and restarting them from here would detach them from it.
  */
-export async function localDaemon(work: NodeWork, id: number, clusterId: string): Promise<NodeSwitch | null> {
+export async function localDaemon(work: NodeOperation, id: number, clusterId: string): Promise<NodeControl | null> {
   const pidFile = resolve(process.env.LOG_DIR || resolve(workFolder(), 'logs'), `kafkaServer-${id}.pid`);
   const pid = existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : null;
   const node = runningNodes().find((each) => each.pid === pid);
@@ -56,7 +56,7 @@ export async function localDaemon(work: NodeWork, id: number, clusterId: string)
         line() === undefined ? null : 'its process is still running',
       );
     },
-    start: () => inDirectory(directory, () => startHere(work, id, words.slice(words.indexOf(node.file!)))),
+    start: () => inDirectory(directory, () => startLocally(work, id, words.slice(words.indexOf(node.file!)))),
   };
 }
 

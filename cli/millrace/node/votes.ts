@@ -2,14 +2,14 @@
 import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { lostVoters, type QuorumMember } from '../../../client/quorum.ts';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isCaughtUp, votersIn } from '../../../operations/node/safety.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 
 /** A controller with `controller.quorum.auto.join.enable` may make the same change first. */
 const doneAlready: ReadonlySet<number> = new Set([errorCode.DUPLICATE_VOTER, errorCode.VOTER_NOT_FOUND]);
 
-function unlessDone(error: unknown): void {
+function ignoreAlreadyDone(error: unknown): void {
   if (!(error instanceof KafkaError && doneAlready.has(error.code))) throw error;
 }
 
@@ -18,16 +18,16 @@ export function mayChangeVoters(members: readonly QuorumMember[]): boolean {
   return votersIn(members).every(({ directoryId }) => directoryId !== null);
 }
 
-async function removeVote(work: NodeWork, { id, directoryId }: QuorumMember): Promise<void> {
+async function removeVoter(work: NodeOperation, { id, directoryId }: QuorumMember): Promise<void> {
   work.say(`Removing directory ${directoryId} of node ${id} from the quorum.`);
   await work.cluster.confirmLease();
   const removal = { id, directoryId: directoryId!, isDryRun: false, unregisters: false };
-  await Array.fromAsync(removeController(work.client, removal)).catch(unlessDone);
+  await Array.fromAsync(removeController(work.client, removal)).catch(ignoreAlreadyDone);
 }
 
 /** Resolves once the controller is a voter, replacing any earlier directory ID of its node. */
 export function addVoterFor(
-  work: NodeWork,
+  work: NodeOperation,
   id: number,
   directoryId: string | null,
   properties: ReadonlyMap<string, string>,
@@ -39,16 +39,16 @@ export function addVoterFor(
     if (voter?.directoryId === directoryId) return isCaughtUp(voter) ? null : 'it lags';
     const self = members.find((each) => each.id === id && each.directoryId === directoryId);
     if (self === undefined || !isCaughtUp(self)) return 'it has not replicated the metadata log yet';
-    if (voter !== undefined) await removeVote(work, voter);
+    if (voter !== undefined) await removeVoter(work, voter);
     work.say(`Adding node ${id} as a voter.`);
     await work.cluster.confirmLease();
-    await addController(work.client, properties, false).catch(unlessDone);
+    await addController(work.client, properties, false).catch(ignoreAlreadyDone);
     return 'the change is not committed yet';
   });
 }
 
 /** Resolves once the node is no longer a voter. Waits while the remaining voters lack a live majority. */
-export function removeVoterOf(work: NodeWork, id: number): Promise<void> {
+export function removeVoterOf(work: NodeOperation, id: number): Promise<void> {
   return work.waitFor(`node ${id} is no longer a voter`, async () => {
     const members = await work.members();
     const voter = votersIn(members).find((each) => each.id === id);
@@ -56,7 +56,7 @@ export function removeVoterOf(work: NodeWork, id: number): Promise<void> {
     const lost = lostVoters(members).filter((each) => each.id !== id);
     const staying = votersIn(members).length - 1;
     if (staying - lost.length <= staying / 2) return `the quorum needs controller ${lost[0].id} back first`;
-    await removeVote(work, voter);
+    await removeVoter(work, voter);
     return 'the change is not committed yet';
   });
 }

@@ -19,7 +19,7 @@ export interface CheckOptions extends StoreOptions {
 }
 
 /** A backup's segments have the same names as tiered segments. */
-async function refuseBackup({ objects, prefix }: SegmentStore): Promise<void> {
+async function rejectBackupStore({ objects, prefix }: SegmentStore): Promise<void> {
   const whole = objects.address + prefix;
   if (!whole.endsWith(`/${folders.segments}`)) return;
   const parent = (path: string) => path.slice(0, -folders.segments.length);
@@ -39,7 +39,7 @@ export async function check(
 ): Promise<void> {
   const rules = { quietSinceMs: Date.now() - options.olderThan * 60_000, claimedTopicIds: new Set(options.claim) };
   await withStore(file, options, async (store) => {
-    if (options.repair) await refuseBackup(store);
+    if (options.repair) await rejectBackupStore(store);
     const compared = await compare(store, () => viewOf(client), rules);
     context.reportGaps(await listingGaps(client, 'Topic'));
     const withStrays = livePartitions(

@@ -26,11 +26,11 @@ export interface CheckRules {
  * - `recent`: too new to be declared an orphan.
  * - `foreign`: not provably written by this cluster.
  */
-export type Standing = 'orphan' | 'needed' | 'recent' | 'foreign';
+export type StrayStatus = 'orphan' | 'needed' | 'recent' | 'foreign';
 
 /** An object or an unfinished upload of a segment that the cluster does not list. */
 export interface Stray {
-  readonly standing: Standing;
+  readonly standing: StrayStatus;
   readonly segment: SegmentName;
   readonly key: string;
   readonly sizeBytes: number;
@@ -117,7 +117,7 @@ function straysOf(
     const lender = store.isBorrowed(segment) ? store.segmentOf(store.keysOf(segment)[0]) : null;
     if (lender !== null) used.add(lender.segmentId);
   }
-  const standingOf = (segment: SegmentName, activeMs: number): Standing => {
+  const standingOf = (segment: SegmentName, activeMs: number): StrayStatus => {
     if (!rules.claimedTopicIds.has(segment.topicId) && !isWrittenBy(views[1], segment)) return 'foreign';
     return activeMs > rules.quietSinceMs ? 'recent' : 'orphan';
   };

@@ -9,7 +9,10 @@ import { hasBatchHeader, minBatchBytes, StoredHeader } from '../../../engine/pro
 import { epochsBetween } from '../../../engine/remote/lineage.ts';
 import { type RemoteSegment, segmentState } from '../../../engine/remote/segment-metadata.ts';
 
-type Facts = Pick<RemoteSegment, 'endOffset' | 'maxTimestampMs' | 'sizeBytes' | 'epochs' | 'isTransactionIndexEmpty'>;
+type SegmentInfo = Pick<
+  RemoteSegment,
+  'endOffset' | 'maxTimestampMs' | 'sizeBytes' | 'epochs' | 'isTransactionIndexEmpty'
+>;
 
 const maxManifestBytes = 16 * 1024 * 1024;
 
@@ -17,17 +20,18 @@ const maxManifestBytes = 16 * 1024 * 1024;
 export async function describeSegment(store: SegmentStore, name: SegmentName): Promise<RemoteSegment> {
   const stored = { ...name, customMetadata: null };
   const facts = store.layout === 'aiven' ? await fromManifest(store, stored) : await fromLog(store, stored);
-  if (facts.epochs.length === 0 || facts.endOffset < name.startOffset) throw damaged(store, stored, 'has no records');
+  if (facts.epochs.length === 0 || facts.endOffset < name.startOffset)
+    throw corruptionError(store, stored, 'has no records');
   return { ...stored, ...facts, state: segmentState.copyFinished, brokerId: -1, eventTimestampMs: Date.now() };
 }
 
-async function fromManifest(store: SegmentStore, segment: StoredSegment): Promise<Facts> {
+async function fromManifest(store: SegmentStore, segment: StoredSegment): Promise<SegmentInfo> {
   const key = store.keysOf(segment).at(-1)!;
   const what = store.objects.address + key;
   return decodeManifestDescription(await readAll(store.objects.get(key, null), maxManifestBytes, what), what);
 }
 
-async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<Facts> {
+async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<SegmentInfo> {
   const header = new StoredHeader();
   let [endOffset, maxTimestampMs, sizeBytes] = [segment.startOffset - 1, -1, 0];
   // Only a partial header is carried over between pieces. `at` points past them while a batch is skipped.
@@ -38,7 +42,7 @@ async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<Fac
     const bytes = rest.length === 0 ? piece : joinedBytes([rest, piece]);
     while (at < bytes.length && hasBatchHeader(bytes, at, bytes.length)) {
       const batchBytes = batchSizeBytes(bytes, at);
-      if (batchBytes < minBatchBytes(bytes, at)) throw damaged(store, segment, 'has a corrupt batch');
+      if (batchBytes < minBatchBytes(bytes, at)) throw corruptionError(store, segment, 'has a corrupt batch');
       header.open(bytes, at, endOffset + 1);
       endOffset = batchLastOffset(header.bytes, header.at);
       maxTimestampMs = Math.max(maxTimestampMs, batchMaxTimestamp(header.bytes, header.at));
@@ -47,13 +51,13 @@ async function fromLog(store: SegmentStore, segment: StoredSegment): Promise<Fac
     rest = bytes.subarray(Math.min(at, bytes.length));
     at = Math.max(0, at - bytes.length);
   }
-  if (at > 0 || rest.length > 0) throw damaged(store, segment, 'ends within a batch');
+  if (at > 0 || rest.length > 0) throw corruptionError(store, segment, 'ends within a batch');
   const all = parseEpochs((await store.fetchIndex(segment, 'leaderEpoch'))!) ?? [];
   const isTransactionIndexEmpty = (await store.fetchIndex(segment, 'transaction')) === null;
   const epochs = epochsBetween(all, segment.startOffset, endOffset + 1);
   return { endOffset, maxTimestampMs, sizeBytes, epochs, isTransactionIndexEmpty };
 }
 
-function damaged(store: SegmentStore, segment: StoredSegment, problem: string): StoreError {
+function corruptionError(store: SegmentStore, segment: StoredSegment, problem: string): StoreError {
   return new StoreError('damaged', `${store.objects.address}${store.keysOf(segment)[0]} ${problem}`);
 }

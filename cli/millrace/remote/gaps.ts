@@ -1,6 +1,6 @@
 // Finds the offsets of tiered partitions that are neither on disk nor listed in `__remote_log_metadata`.
 import type { Client } from '../../../client/client.ts';
-import type { Place } from '../../../client/list-offsets.ts';
+import type { OffsetSpec } from '../../../client/list-offsets.ts';
 import { readCatalog } from '../../../client/remote-metadata.ts';
 import type { Catalog } from '../../../engine/remote/catalog.ts';
 import { type InclusiveRange, provenLogStart } from '../../../engine/remote/missing-offsets.ts';
@@ -11,7 +11,7 @@ export interface Gap extends TieredPartition, InclusiveRange {}
 /** Throws KafkaError if a partition has no leader, because its gaps cannot be determined. */
 export async function findGaps(client: Client, partitions: readonly TieredPartition[]): Promise<Gap[]> {
   if (partitions.length === 0) return [];
-  const offsetsAt = (at: Place) =>
+  const offsetsAt = (at: OffsetSpec) =>
     client.admin.offsets(partitions.map(({ topic, partition }) => ({ topic, partition, at })));
   // In this order, segments that are tiered or deleted meanwhile do not look like gaps.
   const localStarts = await offsetsAt('earliest-local');

@@ -9,7 +9,7 @@ import type { SegmentName, SegmentStore } from '../../../engine/base/segment-sto
 import { finishedEvents } from '../../../engine/remote/metadata-records.ts';
 import { overlap } from '../../../engine/remote/missing-offsets.ts';
 import { type RemoteSegment, segmentState, type TieredPartition } from '../../../engine/remote/segment-metadata.ts';
-import { inPieces } from '../../../operations/in-pieces.ts';
+import { inChunks } from '../../../operations/in-chunks.ts';
 import type { Context } from '../context.ts';
 import { isWrittenBy, type TierView } from './compare.ts';
 import { describeSegment } from './describe-segment.ts';
@@ -47,7 +47,7 @@ export function rebuild(client: Client, file: string, options: RebuildOptions, c
 
 async function tieredPartitions(client: Client, { topics }: TierView): Promise<TieredPartition[]> {
   const partitions: TieredPartition[][] = [];
-  for (const piece of inPieces([...topics])) {
+  for (const piece of inChunks([...topics])) {
     const configs = await describeConfigs(
       client,
       piece.map(([, { name }]) => ({ type: resourceType.topic, name })),

@@ -8,7 +8,7 @@ import { describeCredentials } from '../../../client/scram-credentials.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import type { AclContent } from '../../../engine/security/acl-filter.ts';
 import type { AccessPart, UserCredential } from '../../../operations/backup/manifest.ts';
-import { changesPerRequest, inPieces } from '../../../operations/in-pieces.ts';
+import { changesPerRequest, inChunks } from '../../../operations/in-chunks.ts';
 
 export interface PlannedAccess {
   readonly acls: readonly AclContent[];
@@ -50,10 +50,10 @@ export async function planAccess(client: Client, part: AccessPart, notes: string
 export async function restoreAccess(client: Client, { acls, users, quotas }: PlannedAccess): Promise<void> {
   // A request may change only one credential of a user.
   for (const ofMechanism of Map.groupBy(users, ({ mechanism }) => mechanism).values()) {
-    for (const some of inPieces(ofMechanism)) await setCredentials(client, some);
+    for (const some of inChunks(ofMechanism)) await setCredentials(client, some);
   }
-  for (const some of inPieces(quotas)) await changeQuotas(client, some);
-  for (const some of inPieces(acls, 10 * changesPerRequest)) await createAcls(client, some);
+  for (const some of inChunks(quotas)) await changeQuotas(client, some);
+  for (const some of inChunks(acls, 10 * changesPerRequest)) await createAcls(client, some);
 }
 
 async function setCredentials(client: Client, users: readonly UserCredential[]): Promise<void> {

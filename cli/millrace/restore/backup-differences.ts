@@ -2,7 +2,7 @@
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
-import { some } from './notes.ts';
+import { abbreviateList } from './notes.ts';
 import type { PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 
@@ -39,7 +39,7 @@ export async function earlierStates(
     const newer = all.filter((topic) => timeOf(topic) > takenAtMs);
     const needsFlag = (await hasTransactions(topics, own)) && (await hasTransactions(topics, newer));
     const state = `backup ${id} ends at ${timeText(takenAtMs)}, ${atMs === null ? 'before the others' : 'before --at'}, and the topic comes back as it was then`;
-    const split = `. Later transactions are restored only in ${some(newer.map(({ entry }) => entry.name))}`;
+    const split = `. Later transactions are restored only in ${abbreviateList(newer.map(({ entry }) => entry.name))}`;
     const text = needsFlag ? state + split : state;
     for (const { entry } of own) found.push({ kind: 'earlier-state', topic: entry.name, needsFlag, text });
   }

@@ -4,7 +4,7 @@ import type { BackupDestination } from '../../../operations/backup/destination.t
 import type { GroupsPart, Manifest } from '../../../operations/backup/manifest.ts';
 import type { Backups } from './choose.ts';
 import { historyOf } from './history.ts';
-import { BackedPartition } from './source.ts';
+import { BackedUpPartition } from './source.ts';
 
 export interface ReadBackups extends Backups {
   groups(manifest: Manifest): Promise<GroupsPart>;
@@ -25,7 +25,7 @@ export function backupsOf(place: BackupDestination, ids: readonly string[]): Rea
     },
     async hadRecords({ entry }, timeMs) {
       for (const each of await place.partitions(entry)) {
-        const source = new BackedPartition(place.segments, entry, each.partition, historyOf(each, false));
+        const source = new BackedUpPartition(place.segments, entry, each.partition, historyOf(each, false));
         if (await source.beginsBy(timeMs)) return true;
       }
       return false;

@@ -6,14 +6,14 @@ import { topicPattern } from '../backup/topic-patterns.ts';
 import type { RestoreDifference } from './differences.ts';
 import { timeText } from './time.ts';
 
-export interface BackedTopic {
+export interface BackedUpTopic {
   readonly manifest: Manifest;
   readonly entry: TopicEntry;
 }
 
-export interface ChosenTopic extends BackedTopic {
+export interface ChosenTopic extends BackedUpTopic {
   /** If `manifest` is later than the `--at` time, the same topic in the last backup before that time. */
-  readonly before: BackedTopic | null;
+  readonly before: BackedUpTopic | null;
 }
 
 export interface Choice {
@@ -28,9 +28,9 @@ export interface Backups {
   readonly ids: readonly string[];
   manifest(id: string): Promise<Manifest>;
   /** Whether the topic had any records at that time. */
-  hadRecords(topic: BackedTopic, timeMs: number): Promise<boolean>;
+  hadRecords(topic: BackedUpTopic, timeMs: number): Promise<boolean>;
   /** Whether the topic's first records were deleted or compacted, so that its age is unknown. */
-  lacksBeginning(topic: BackedTopic): Promise<boolean>;
+  lacksBeginning(topic: BackedUpTopic): Promise<boolean>;
 }
 
 /** A null `wanted` selects all topics, and a null `atMs` the latest state. Throws CommandError. */
@@ -47,7 +47,7 @@ export async function choose(backups: Backups, wanted: readonly string[] | null,
     if (before !== undefined) {
       if (after === undefined || before.manifest.takenAtMs === atMs) topics.push({ ...before, before: null });
       else if (isSameTopic(before, after)) topics.push({ ...after, before });
-      else topics.push({ ...(await eitherTopic(backups, before, after, atMs!, differences)), before: null });
+      else topics.push({ ...(await resolveRecreatedTopic(backups, before, after, atMs!, differences)), before: null });
     } else if (after === undefined) throw noSuchTopic(name, atMs);
     // Without an earlier backup, an empty topic may well have existed.
     else if (names !== null || earlier.whole === null) topics.push({ ...after, before: null });
@@ -68,7 +68,7 @@ function noSuchTopic(name: string, atMs: number | null): CommandError {
 }
 
 /** A topic restored into a new cluster keeps its ID, but lacks the lost cluster's last records. */
-function isSameTopic(one: BackedTopic, other: BackedTopic): boolean {
+function isSameTopic(one: BackedUpTopic, other: BackedUpTopic): boolean {
   return one.entry.id === other.entry.id && one.manifest.clusterId === other.manifest.clusterId;
 }
 
@@ -76,10 +76,10 @@ function isSameTopic(one: BackedTopic, other: BackedTopic): boolean {
  * The topic was recreated between two backups. Only the new topic's timestamps indicate when, and they may be
  * backdated.
  */
-async function eitherTopic(
+async function resolveRecreatedTopic(
   backups: Backups,
-  old: BackedTopic,
-  next: BackedTopic,
+  old: BackedUpTopic,
+  next: BackedUpTopic,
   atMs: number,
   found: RestoreDifference[],
 ) {
@@ -130,7 +130,7 @@ async function countUntil({ ids, manifest }: Backups, timeMs: number): Promise<n
  * search stops there unless `forDeleted` is set.
  */
 async function collect(backups: Backups, ids: readonly string[], names: readonly string[] | null, forDeleted: boolean) {
-  const topics = new Map<string, BackedTopic>();
+  const topics = new Map<string, BackedUpTopic>();
   const wanted = names && new Set(names);
   for (const id of ids) {
     const manifest = await backups.manifest(id);

@@ -1,6 +1,6 @@
 /** Computes the groups' offsets at a point in time from the commits in the surrounding backups. Pure. */
 import type { Commit, CommitTransaction, GroupOffset, GroupsPart } from '../../../operations/backup/manifest.ts';
-import type { Evidence, Outcomes, Pending } from './transactions.ts';
+import type { Evidence, PendingTransaction, TransactionOutcomes } from './transactions.ts';
 
 /** An offset of null is a deletion. */
 type Change = Omit<Commit, 'offset'> & { readonly offset: number | null };
@@ -46,7 +46,7 @@ function timelinesOf({ groups, deleted = [] }: GroupsPart): Map<string, Timeline
   return timelines;
 }
 
-function pendingOf(timeMs: number, transaction: CommitTransaction): Pending {
+function pendingOf(timeMs: number, transaction: CommitTransaction): PendingTransaction {
   return { marker: { producerEpoch: transaction.markerEpoch, timeMs }, isCommit: true, lastData: transaction };
 }
 
@@ -72,7 +72,7 @@ export function positionsAt(
   part: GroupsPart,
   earlier: GroupsPart | null,
   atMs: number,
-  outcomes: Outcomes,
+  outcomes: TransactionOutcomes,
 ): Position[] {
   const after = timelinesOf(part);
   const before = earlier === null ? new Map<string, Timeline>() : timelinesOf({ ...earlier, deleted: [] });

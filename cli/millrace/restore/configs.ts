@@ -8,7 +8,7 @@ import { timeText } from './time.ts';
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-export interface Fitted {
+export interface AdaptedTopic {
   readonly replicationFactor: number;
   readonly configs: Map<string, string>;
   /** What differs from the backup, and why. */
@@ -18,7 +18,12 @@ export interface Fitted {
 const isTieringKey = (key: string): boolean => key.startsWith('remote.') || key.startsWith('local.retention.');
 
 /** `wantedFactor` is the value of `--replication-factor`. */
-export function fitted(entry: TopicEntry, brokerCount: number, hasTier: boolean, wantedFactor?: number): Fitted {
+export function adaptToCluster(
+  entry: TopicEntry,
+  brokerCount: number,
+  hasTier: boolean,
+  wantedFactor?: number,
+): AdaptedTopic {
   const configs = new Map(Object.entries(entry.configs));
   const notes: string[] = [];
   const replicationFactor = wantedFactor ?? Math.min(entry.replicationFactor, brokerCount);

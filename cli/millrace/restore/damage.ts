@@ -4,7 +4,7 @@ import type { BackupDestination } from '../../../operations/backup/destination.t
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { SegmentEntry } from '../../../operations/backup/manifest.ts';
 import { checkSegment } from '../backup/check-segment.ts';
-import type { BackedPartition } from './source.ts';
+import type { BackedUpPartition } from './source.ts';
 
 /** With more partitions than this, listing the whole destination takes fewer requests than listing each. */
 const maxSeparateListings = 64;
@@ -20,7 +20,7 @@ export interface Checks {
   readonly reads: boolean;
 }
 
-export async function findDamage(place: BackupDestination, sources: readonly BackedPartition[], checks: Checks) {
+export async function findDamage(place: BackupDestination, sources: readonly BackedUpPartition[], checks: Checks) {
   const sizes = new Map<string, number>();
   const used = sources.filter(({ history }) => history.segments.length > 0);
   const listings =
@@ -34,14 +34,14 @@ export async function findDamage(place: BackupDestination, sources: readonly Bac
   );
   await inParallel(all, segmentsAtOnce, async ({ entry, stored }) => {
     const keys = place.segments.keysOf(stored).filter((key) => checks.needsIndexes || !key.endsWith('.indexes'));
-    const listed = keys.map((key) => faultOf(key, sizes.get(key), entry)).find((each) => each !== null);
+    const listed = keys.map((key) => validationError(key, sizes.get(key), entry)).find((each) => each !== null);
     const fault = listed ?? (checks.reads ? await checkSegment(place.segments, stored, entry, () => {}) : null);
     if (fault !== null) damage.set(entry, fault);
   });
   return damage;
 }
 
-function faultOf(key: string, sizeBytes: number | undefined, entry: SegmentEntry): string | null {
+function validationError(key: string, sizeBytes: number | undefined, entry: SegmentEntry): string | null {
   if (sizeBytes === undefined) return `${key} is missing`;
   if (sizeBytes === 0) return `${key} is empty`;
   // A copy from tiered storage may be compressed.

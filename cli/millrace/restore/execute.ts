@@ -3,13 +3,13 @@ import type { Client } from '../../../client/client.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
-import { inPieces } from '../../../operations/in-pieces.ts';
+import { inChunks } from '../../../operations/in-chunks.ts';
 import { restoreAccess } from './access.ts';
-import { fill } from './fill.ts';
 import { restoreGroup } from './groups.ts';
 import { pin, publish, tryReading } from './instant-restore.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
 import { skipProducerIds } from './producer-ids.ts';
+import { restorePartition } from './restore-partition.ts';
 import { createTopic, openTopics } from './target.ts';
 
 export interface RestoreOutcome {
@@ -50,7 +50,7 @@ export async function execute(
   const all = plan.topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })));
   await inParallel(all, lanes.length, async ({ topic, partition }) => {
     const lane = free.pop()!;
-    await fill(lane, topic, partition, listener.copied);
+    await restorePartition(lane, topic, partition, listener.copied);
     free.push(lane);
   });
   // The log start offset may fall inside the first batch.
@@ -60,7 +60,7 @@ export async function execute(
       ? { topic: topic.name, partition, offset: history.startOffset }
       : [];
   });
-  for (const some of inPieces(starts)) await withRetries(() => client.admin.deleteRecords(some));
+  for (const some of inChunks(starts)) await withRetries(() => client.admin.deleteRecords(some));
   await inParallel(plan.groups, requestsAtOnce, async (group) => {
     const warning = await restoreGroup(client, group);
     if (warning !== null) warnings.push(warning);

@@ -4,23 +4,23 @@ import type { ChosenTopic } from './choose.ts';
 import { type Position, positionsAt } from './commits.ts';
 import type { RestoreDifference } from './differences.ts';
 import { addOffset, groupIn, type PlannedGroup } from './groups.ts';
-import { some } from './notes.ts';
+import { abbreviateList } from './notes.ts';
 import type { PlannedTopic } from './plan.ts';
 import { timeText } from './time.ts';
-import type { Outcomes } from './transactions.ts';
+import type { TransactionOutcomes } from './transactions.ts';
 
 /** Older backups do not record a commit's transaction, which may be split if it is this close to the restore time. */
 const markerSpreadMs = 100;
 
-export interface GroupFacts {
+export interface GroupPlanContext {
   readonly atMs: number | null;
-  readonly outcomes: Outcomes;
+  readonly outcomes: TransactionOutcomes;
   usesTransactions(): Promise<boolean>;
   readonly differences: RestoreDifference[];
   groups(manifest: Manifest): Promise<GroupsPart>;
 }
 
-export async function planGroups(topics: readonly PlannedTopic[], whole: Manifest | null, facts: GroupFacts) {
+export async function planGroups(topics: readonly PlannedTopic[], whole: Manifest | null, facts: GroupPlanContext) {
   const planned = new Map<string, PlannedGroup>();
   const backupsOf = ({ manifest, before }: ChosenTopic): string => `${before?.manifest.id} ${manifest.id}`;
   for (const own of Map.groupBy(topics, ({ chosen }) => backupsOf(chosen)).values()) {
@@ -32,7 +32,7 @@ export async function planGroups(topics: readonly PlannedTopic[], whole: Manifes
     for (const { name, chosen, partitions } of own) {
       const positions = (byTopic.get(chosen.entry.name) ?? []).filter(({ partition }) => partition < partitions.length);
       for (const each of positions) addOffset(planned, each, name, partitions[each.partition]!.restorePoint.endOffset);
-      facts.differences.push(...inexact(chosen.entry.name, positions));
+      facts.differences.push(...inexactOffsets(chosen.entry.name, positions));
     }
     const names = new Set(own.map(({ chosen }) => chosen.entry.name));
     facts.differences.push(...(await unknownCommits(part, names, atMs, facts)));
@@ -43,11 +43,11 @@ export async function planGroups(topics: readonly PlannedTopic[], whole: Manifes
   return [...planned.values()];
 }
 
-function inexact(topic: string, positions: readonly Position[]): RestoreDifference[] {
+function inexactOffsets(topic: string, positions: readonly Position[]): RestoreDifference[] {
   const doubtful = positions.filter(({ isExact }) => !isExact);
   return [...Map.groupBy(doubtful, ({ isTransactional }) => isTransactional)].map(([needsFlag, own]) => {
     const groups = [...new Set(own.map(({ group }) => group))].sort();
-    const cause = `the backups may lack the last commits of ${some(groups)} before that time`;
+    const cause = `the backups may lack the last commits of ${abbreviateList(groups)} before that time`;
     const effect = needsFlag ? 'repeat transactions that are already committed' : 'read records again';
     const text = `${cause}. These groups get the last offsets that are known, if any, and may ${effect}`;
     return { kind: 'offsets', topic, groups, needsFlag, text };
@@ -55,7 +55,7 @@ function inexact(topic: string, positions: readonly Position[]): RestoreDifferen
 }
 
 /** Reports uncertainties that cannot be attributed to individual groups. */
-async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atMs: number, facts: GroupFacts) {
+async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atMs: number, facts: GroupPlanContext) {
   const found: RestoreDifference[] = [];
   const fromMs = Math.max(part.historyFromMs, part.incompleteUntilMs ?? 0);
   if (fromMs > atMs) {
@@ -68,6 +68,6 @@ async function unknownCommits(part: GroupsPart, topics: ReadonlySet<string>, atM
     .filter(({ offsets }) => offsets.some((each) => topics.has(each.topic) && [...each.history, each].some(isNear)))
     .map(({ name }) => name);
   if (groups.length === 0 || !(await facts.usesTransactions())) return found;
-  const text = `The backup is from an older release and does not record which transactions the commits of ${some(groups)} at that time belong to. These groups may skip or repeat one transaction`;
+  const text = `The backup is from an older release and does not record which transactions the commits of ${abbreviateList(groups)} at that time belong to. These groups may skip or repeat one transaction`;
   return [...found, { kind: 'offsets', topic: null, groups, needsFlag: true, text } as const];
 }

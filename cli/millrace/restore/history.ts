@@ -31,7 +31,7 @@ export function historyOf(entry: PartitionEntry, isCertain: boolean): History {
  * Joins the backups around the restore time. The later one alone would lack records removed since by compaction,
  * retention or DeleteRecords.
  */
-export function joined(before: PartitionEntry, after: PartitionEntry, atMs: number): History {
+export function mergeHistories(before: PartitionEntry, after: PartitionEntry, atMs: number): History {
   const later = historyOf(after, false);
   const lastOffset = before.endOffset - 1;
   if (hasDiverged(before, after)) return later;

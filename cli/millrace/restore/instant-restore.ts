@@ -1,6 +1,6 @@
 /** Instant restore: a backup's segments become tiered segments of the new topic without being copied. */
 
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError } from '../../../client/errors.ts';
 import { fetchStored } from '../../../client/read-stored.ts';
@@ -19,7 +19,7 @@ import { CommandError } from '../../kit/command-error.ts';
 import { pinBackup } from '../backup/locks.ts';
 import type { History } from './history.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
-import type { BackedPartition } from './source.ts';
+import type { BackedUpPartition } from './source.ts';
 
 const trialMs = 30_000;
 const random = new SystemRandom();
@@ -27,7 +27,7 @@ const random = new SystemRandom();
 /** Null if a topic's segments can be borrowed. */
 export function instantRestoreBlocker(
   configs: ReadonlyMap<string, string>,
-  sources: readonly BackedPartition[],
+  sources: readonly BackedUpPartition[],
   { address, isEncrypted }: { readonly address: string; readonly isEncrypted: boolean },
   tier: string | null,
 ): string | null {
@@ -99,7 +99,7 @@ export async function publish(
         .filter(({ startOffset }) => !starts.has(startOffset))
         .map((each) => ({
           ...name,
-          ...described(each),
+          ...segmentMetadataOf(each),
           customMetadata: borrowedMetadata(records.stored(each), prefix, 'aiven'),
         }));
     }),
@@ -137,7 +137,14 @@ export async function tryReading(client: Client, { topics }: RestorePlan): Promi
   return [`The cluster does not serve ${partitionName(from)} from the backup (${cause}). ${advice}.`];
 }
 
-function described({ startOffset, endOffset, maxTimestampMs, sizeBytes, leaderEpochs, hasAborts }: SegmentEntry) {
+function segmentMetadataOf({
+  startOffset,
+  endOffset,
+  maxTimestampMs,
+  sizeBytes,
+  leaderEpochs,
+  hasAborts,
+}: SegmentEntry) {
   return {
     startOffset,
     endOffset,

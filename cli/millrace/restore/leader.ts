@@ -1,5 +1,5 @@
 /** The steps of a restore, sent to the leader of a partition. */
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { CallOptions, Client } from '../../../client/client.ts';
 import { throwIfError } from '../../../client/errors.ts';
 import { withRetries } from '../../../client/with-retries.ts';
@@ -35,7 +35,7 @@ export async function checkBrokers(client: Client, nodes: readonly number[]): Pr
 }
 
 /** Retries across leader changes, which is safe because steps are idempotent. Throws KafkaError. */
-export function askLeader(
+export function sendToLeader(
   client: Client,
   step: StepTarget & Partial<RestoreBatchesRequest>,
 ): Promise<RestoreBatchesResponse> {

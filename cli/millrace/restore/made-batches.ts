@@ -5,9 +5,9 @@ import * as view from '../../../engine/protocol/records/batch-view.ts';
 import { writeInt32 } from '../../../engine/protocol/records/big-endian.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../../engine/protocol/records/control-records.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import type { Closing } from './restore-point.ts';
+import type { ClosingMarker } from './restore-point.ts';
 
-export function markerBatch({ isCommit, ...producer }: Closing, offset: number, epoch: number, timeMs: number) {
+export function markerBatch({ isCommit, ...producer }: ClosingMarker, offset: number, epoch: number, timeMs: number) {
   const place = { baseOffset: offset, partitionLeaderEpoch: epoch };
   return new BatchBuilder({ ...producer, ...place, isTransactional: true, isControl: true })
     .appendControl(timeMs, isCommit ? controlRecordType.commit : controlRecordType.abort, endTxnMarkerValue(0))

@@ -1,15 +1,15 @@
 /** Formats the notes of a restore plan. */
 
 /** Lists up to ten names. */
-export function some(names: readonly string[]): string {
+export function abbreviateList(names: readonly string[]): string {
   return names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');
 }
 
 /** Merges notes that differ only in their topic. */
-export function grouped(notes: readonly string[]): string[] {
+export function groupNotes(notes: readonly string[]): string[] {
   const parts = notes.map((note) => /^Topic (\S+): (.*)$/s.exec(note) ?? [note, '', note]);
   return [...Map.groupBy(parts, ([, , text]) => text)].map(([text, same]) => {
     const names = same.map(([, name]) => name!).sort();
-    return names[0] === '' ? text! : `${names.length === 1 ? 'Topic' : 'Topics'} ${some(names)}: ${text}`;
+    return names[0] === '' ? text! : `${names.length === 1 ? 'Topic' : 'Topics'} ${abbreviateList(names)}: ${text}`;
   });
 }

@@ -15,18 +15,18 @@ import { backupWarnings, earlierStates, hasTransactions } from './backup-differe
 import { backupsOf } from './backups.ts';
 import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
-import { type Contents, checkedSubjects, fitted, retentionRisks } from './configs.ts';
+import { adaptToCluster, type Contents, checkedSubjects, retentionRisks } from './configs.ts';
 import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
 import { epochsOf } from './history.ts';
 import { borrowable, instantRestoreBlocker } from './instant-restore.ts';
-import { grouped, some } from './notes.ts';
+import { abbreviateList, groupNotes } from './notes.ts';
 import { markText, readMark } from './progress-mark.ts';
 import { type PartitionRecords, planRecords } from './records.ts';
 import type { RestorePoint } from './restore-point.ts';
-import type { BackedPartition } from './source.ts';
-import { effectiveConfigs, survey, type TargetCluster } from './target.ts';
+import type { BackedUpPartition } from './source.ts';
+import { describeTarget, effectiveConfigs, type TargetCluster } from './target.ts';
 import { topicDifferences } from './topic-differences.ts';
 
 export interface RestoreOptions {
@@ -47,7 +47,7 @@ export interface RestoreOptions {
 }
 
 export interface PlannedPartition {
-  readonly records: BackedPartition;
+  readonly records: BackedUpPartition;
   readonly restorePoint: RestorePoint;
   /** The first segments, which stay in the backup; the rest is copied. */
   readonly borrowed: readonly SegmentEntry[];
@@ -91,7 +91,7 @@ export async function makePlan(
   place: BackupDestination,
   options: RestoreOptions,
 ): Promise<RestorePlan> {
-  const target = await survey(client);
+  const target = await describeTarget(client);
   const ids = await idsToUse(place, target, options);
   const { atMs } = options;
   const backups = backupsOf(place, ids);
@@ -126,7 +126,7 @@ export async function makePlan(
   const active = new Set(await activeGroups(client, all));
   // Members of these groups read the topic under its old name.
   const maySkip = options.skipActiveGroups || options.as !== null;
-  const names = some([...active]);
+  const names = abbreviateList([...active]);
   if (active.size > 0 && maySkip) notes.push(`Groups with members get no offsets: ${names}`);
   const advice = 'Stop the members and run this again, or add --skip-active-groups';
   const obstacle =
@@ -141,7 +141,7 @@ export async function makePlan(
       choice.whole === null || topics.length > 0
         ? null
         : firstProducerId(BigInt(choice.whole.highestProducerId), facts.nowMs),
-    notes: grouped([...notes, ...differences.filter(({ needsFlag }) => !needsFlag).map(differenceText)]),
+    notes: groupNotes([...notes, ...differences.filter(({ needsFlag }) => !needsFlag).map(differenceText)]),
     differences,
     obstacle,
   };
@@ -183,7 +183,7 @@ function withoutExisting(
     );
   });
   if (existing.length === 0) return topics;
-  const names = some(existing.map(nameOf));
+  const names = abbreviateList(existing.map(nameOf));
   if (!options.skipExisting) {
     const advice = `Restore it under another name (--topics ${existing[0]!.entry.name} --as NAME), delete it first, or add --skip-existing`;
     throw new CommandError(`A restore never overwrites a topic, and the cluster has ${names}. ${advice}`);
@@ -193,7 +193,7 @@ function withoutExisting(
   return topics.filter((topic) => !skipped.has(topic));
 }
 
-interface Facts {
+interface TopicPlanContext {
   readonly target: TargetCluster;
   readonly options: RestoreOptions;
   readonly notes: string[];
@@ -205,7 +205,7 @@ interface Facts {
   readonly isEncrypted: boolean;
 }
 
-function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], facts: Facts): PlannedTopic {
+function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], facts: TopicPlanContext): PlannedTopic {
   const { target, options } = facts;
   const { entry, manifest } = chosen;
   const sources = planned.map(({ records }) => records);
@@ -213,7 +213,12 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
   // Prefer the earlier backup's settings, because the later one may contain the mistake that is being undone.
   const then = (chosen.before ?? chosen).entry;
   const hasTier = target.tierAddress !== null;
-  const { replicationFactor, configs, notes } = fitted(then, target.brokerCount, hasTier, options.replicationFactor);
+  const { replicationFactor, configs, notes } = adaptToCluster(
+    then,
+    target.brokerCount,
+    hasTier,
+    options.replicationFactor,
+  );
   notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
@@ -265,7 +270,12 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
 }
 
 /** Notes on settings that are restored faithfully but do not suit the topic's new name or cluster. */
-function targetNotes(topic: ChosenTopic, replicationFactor: number, configs: Map<string, string>, facts: Facts) {
+function targetNotes(
+  topic: ChosenTopic,
+  replicationFactor: number,
+  configs: Map<string, string>,
+  facts: TopicPlanContext,
+) {
   const { target, options } = facts;
   const notes: string[] = [];
   const usual = target.defaultReplicationFactor;

@@ -7,10 +7,10 @@ import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../../.
 import type { ChosenTopic } from './choose.ts';
 import { evidenceIn } from './commits.ts';
 import { type Damage, findDamage } from './damage.ts';
-import { historyOf, joined } from './history.ts';
+import { historyOf, mergeHistories } from './history.ts';
 import type { RestorePoint } from './restore-point.ts';
-import { BackedPartition, type Scan } from './source.ts';
-import { type Evidence, Outcomes } from './transactions.ts';
+import { BackedUpPartition, type Scan } from './source.ts';
+import { type Evidence, TransactionOutcomes } from './transactions.ts';
 
 /**
  * An instant restore verifies up to this many bytes, which takes about a second. Beyond that, it only lists the
@@ -22,7 +22,7 @@ const usualDelayMs = 1000;
 
 export interface PartitionRecords {
   /** Without the damaged segments. */
-  readonly records: BackedPartition;
+  readonly records: BackedUpPartition;
   readonly restorePoint: RestorePoint;
   /** The partition in the chosen backup, and in the backup before the restore time. */
   readonly entry: PartitionEntry;
@@ -38,7 +38,7 @@ export interface PartitionRecords {
 
 export interface PlannedRecords {
   readonly topics: ReadonlyMap<ChosenTopic, readonly PartitionRecords[]>;
-  readonly outcomes: Outcomes;
+  readonly outcomes: TransactionOutcomes;
   /** Every segment was read and compared with its checksums. */
   readonly isVerified: boolean;
 }
@@ -81,7 +81,7 @@ export async function planRecords(
       if (manifest.takenAtMs > atMs) evidence.push([...evidenceIn(await options.groups(manifest), atMs)]);
     }
   }
-  const outcomes = new Outcomes(evidence.flat());
+  const outcomes = new TransactionOutcomes(evidence.flat());
   const topics = new Map<ChosenTopic, PartitionRecords[]>(chosen.map((topic) => [topic, []]));
   for (const source of sources) {
     const {
@@ -92,7 +92,7 @@ export async function planRecords(
     const doubtful = (finder?.evidence() ?? []).flatMap(({ producerId, pending }) =>
       pending !== null && !outcomes.isCertain(producerId) ? producerId : [],
     );
-    const restorePoint = finder?.finish(outcomes) ?? wholeOf(source.records);
+    const restorePoint = finder?.finish(outcomes) ?? restorePointAtEnd(source.records);
     const planned = { ...source, restorePoint, firstGapOffset, oldestMs, doubtful };
     const exact = needsLaterBackup(planned) ? await fromLaterBackup(place, planned, checks) : null;
     topics.get(source.topic)!.push(exact ?? planned);
@@ -112,8 +112,8 @@ async function sourcesOf(
     const isCertain = atMs === null || topic.manifest.takenAtMs <= atMs;
     for (const entry of await place.partitions(topic.entry)) {
       const before = earlier[entry.partition];
-      const history = before === undefined ? historyOf(entry, isCertain) : joined(before, entry, atMs!);
-      const records = new BackedPartition(place.segments, topic.entry, entry.partition, history);
+      const history = before === undefined ? historyOf(entry, isCertain) : mergeHistories(before, entry, atMs!);
+      const records = new BackedUpPartition(place.segments, topic.entry, entry.partition, history);
       sources.push({ topic, entry, before, records });
     }
   });
@@ -143,7 +143,7 @@ async function fromLaterBackup(
   checks: Parameters<typeof findDamage>[2],
 ): Promise<PartitionRecords | null> {
   const { topic, entry } = planned;
-  const records = new BackedPartition(place.segments, topic.entry, entry.partition, historyOf(entry, true));
+  const records = new BackedUpPartition(place.segments, topic.entry, entry.partition, historyOf(entry, true));
   const damage = await findDamage(place, [records], checks);
   return damage.size > 0 ? null : { ...planned, records, firstGapOffset: Number.POSITIVE_INFINITY };
 }
@@ -163,7 +163,7 @@ function isCompacted({ entry, before }: ChosenTopic): boolean {
   return [entry, before?.entry].some((each) => each?.configs['cleanup.policy']?.includes('compact'));
 }
 
-function wholeOf({ history: { endOffset, openTransactions } }: BackedPartition): RestorePoint {
+function restorePointAtEnd({ history: { endOffset, openTransactions } }: BackedUpPartition): RestorePoint {
   const closings = openTransactions.map(({ producerId, producerEpoch }) => {
     return { producerId: BigInt(producerId), producerEpoch, isCommit: false };
   });

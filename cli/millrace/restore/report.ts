@@ -6,7 +6,7 @@ import { type CommonOptions, type Context, printable } from '../context.ts';
 import { differenceText } from './differences.ts';
 import type { RestoreOutcome } from './execute.ts';
 import { holesOf } from './history.ts';
-import { grouped } from './notes.ts';
+import { groupNotes } from './notes.ts';
 import { contentsOf, type PlannedPartition, type PlannedTopic, type RestorePlan } from './plan.ts';
 import { timeText } from './time.ts';
 
@@ -33,7 +33,7 @@ export class RestoreReport {
     }
     for (const note of plan.notes) this.say(`Note: ${note}.`);
     const flagged = plan.differences.filter(({ needsFlag }) => needsFlag);
-    for (const text of grouped(flagged.map(differenceText))) this.say(`Difference: ${text}.`);
+    for (const text of groupNotes(flagged.map(differenceText))) this.say(`Difference: ${text}.`);
   }
 
   /** `outcome` is null after a dry run. */

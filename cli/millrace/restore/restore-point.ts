@@ -1,9 +1,9 @@
 /** Computes the partitions' end offsets at a point in time, and the outcomes of the transactions open there. Pure. */
 
-import type { Evidence, Outcomes, Pending, Stamp } from './transactions.ts';
+import type { Evidence, PendingTransaction, Stamp, TransactionOutcomes } from './transactions.ts';
 
 /** The batch fields needed to find the restore point. */
-export interface BatchFacts {
+export interface BatchInfo {
   readonly nextOffset: number;
   /** The batch's max timestamp. A marker's comes from the broker's clock. */
   readonly timeMs: number;
@@ -14,7 +14,7 @@ export interface BatchFacts {
 }
 
 /** A marker that the restore adds. */
-export interface Closing {
+export interface ClosingMarker {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly isCommit: boolean;
@@ -23,19 +23,19 @@ export interface Closing {
 export interface RestorePoint {
   /** The exclusive end of the restored records. The added markers start at this offset. */
   readonly endOffset: number;
-  readonly closings: readonly Closing[];
+  readonly closings: readonly ClosingMarker[];
 }
 
 /** A transactional producer at some offset. */
-export interface ProducerFacts {
+export interface ProducerInfo {
   /** The producer's last batch, if it has an open transaction. */
   open: Stamp | null;
   /** The producer's last marker. `timeMs` is -1 if only the epoch is known. */
   ended: Stamp | null;
 }
 
-interface PendingHere extends Pending {
-  readonly marker: BatchFacts;
+interface PendingInPartition extends PendingTransaction {
+  readonly marker: BatchInfo;
   /** The restore point must advance to this offset to include all of the transaction's records. */
   readonly endOffset: number;
 }
@@ -43,26 +43,26 @@ interface PendingHere extends Pending {
 /** A hanging transaction has no marker, so the search must be bounded. */
 const maxTailBatches = 100_000;
 
-const isMarker = ({ kind }: BatchFacts): boolean => kind === 'commit' || kind === 'abort';
+const isMarker = ({ kind }: BatchInfo): boolean => kind === 'commit' || kind === 'abort';
 
 /** Consumes a partition's batches in order, starting at an offset known to precede the restore time. */
 export class RestorePointFinder {
   /** A batch with a later timestamp has been seen. */
-  isPast = false;
+  isPastRestoreTime = false;
   /** As of `endOffset`. */
-  private readonly producers: Map<bigint, ProducerFacts>;
+  private readonly producers: Map<bigint, ProducerInfo>;
   private endOffset: number;
   private readonly atMs: number;
   private readonly hasTransactions: boolean;
   /** The batches of transactions after `endOffset`. */
-  private tail: BatchFacts[] = [];
+  private tail: BatchInfo[] = [];
   /** Producers with an open transaction at the last batch. */
   private readonly open = new Set<bigint>();
   /** The producers with an open transaction at the first marker after the restore time; null until that marker. */
   private awaited: Set<bigint> | null = null;
 
   /** `hasTransactions` is false if the rest of the partition has no known transactional producer. */
-  constructor(atMs: number, fromOffset: number, producers: Map<bigint, ProducerFacts>, hasTransactions: boolean) {
+  constructor(atMs: number, fromOffset: number, producers: Map<bigint, ProducerInfo>, hasTransactions: boolean) {
     this.atMs = atMs;
     this.endOffset = fromOffset;
     this.producers = producers;
@@ -71,11 +71,11 @@ export class RestorePointFinder {
   }
 
   /** Returns false once later batches can no longer change the restore point. */
-  take(batch: BatchFacts): boolean {
+  take(batch: BatchInfo): boolean {
     const { kind, producerId, timeMs } = batch;
     if (kind !== 'plain') this.tail.push(batch);
     if (kind === 'data') this.open.add(producerId);
-    this.isPast ||= timeMs > this.atMs;
+    this.isPastRestoreTime ||= timeMs > this.atMs;
     if (isMarker(batch)) {
       this.open.delete(producerId);
       this.awaited?.delete(producerId);
@@ -83,8 +83,8 @@ export class RestorePointFinder {
     }
     // A marker at or before the restore time proves that all earlier records were written by then, whatever their
     // timestamps.
-    if (!this.isPast || (isMarker(batch) && timeMs <= this.atMs)) this.moveTo(batch.nextOffset);
-    if (!this.isPast) return true;
+    if (!this.isPastRestoreTime || (isMarker(batch) && timeMs <= this.atMs)) this.moveTo(batch.nextOffset);
+    if (!this.isPastRestoreTime) return true;
     if (this.tail.length >= maxTailBatches) return false;
     return this.awaited === null ? this.hasTransactions || this.open.size > 0 : this.awaited.size > 0;
   }
@@ -100,9 +100,9 @@ export class RestorePointFinder {
   }
 
   /** By producer. */
-  private pending(): Map<bigint, PendingHere> {
-    const found = new Map<bigint, PendingHere>();
-    const lastBatches = new Map<bigint, BatchFacts>();
+  private pending(): Map<bigint, PendingInPartition> {
+    const found = new Map<bigint, PendingInPartition>();
+    const lastBatches = new Map<bigint, BatchInfo>();
     for (const batch of this.tail) {
       const { producerId } = batch;
       if (!isMarker(batch)) lastBatches.set(producerId, batch);
@@ -117,10 +117,10 @@ export class RestorePointFinder {
   }
 
   /** Adds the markers that the transactions of this partition lack. */
-  finish(outcomes: Outcomes): RestorePoint {
+  finish(outcomes: TransactionOutcomes): RestorePoint {
     const committed = new Map([...this.pending()].filter(([id, each]) => outcomes.wasCommitted(id, each)));
     for (const { endOffset } of committed.values()) this.moveTo(endOffset);
-    const closings: Closing[] = [];
+    const closings: ClosingMarker[] = [];
     for (const [producerId, { open }] of this.producers) {
       if (open === null) continue;
       const marker = committed.get(producerId)?.marker;

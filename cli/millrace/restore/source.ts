@@ -14,7 +14,7 @@ import type { SegmentEntry, TopicEntry } from '../../../operations/backup/manife
 import type { OffsetInterval } from './differences.ts';
 import { epochAt, type History } from './history.ts';
 import { markerBatch } from './made-batches.ts';
-import { type BatchFacts, type ProducerFacts, RestorePointFinder } from './restore-point.ts';
+import { type BatchInfo, type ProducerInfo, RestorePointFinder } from './restore-point.ts';
 
 /** The approximate size of a request to the leader, unless a single batch is larger. */
 const chunkBytes = 4 * 1024 * 1024;
@@ -29,7 +29,7 @@ export interface Scan {
   readonly oldestMs: number;
 }
 
-export class BackedPartition {
+export class BackedUpPartition {
   readonly partition: number;
   readonly history: History;
   private readonly store: SegmentStore;
@@ -42,8 +42,8 @@ export class BackedPartition {
     this.history = history;
   }
 
-  withSegments(segments: readonly SegmentEntry[]): BackedPartition {
-    return new BackedPartition(this.store, this.topic, this.partition, { ...this.history, segments });
+  withSegments(segments: readonly SegmentEntry[]): BackedUpPartition {
+    return new BackedUpPartition(this.store, this.topic, this.partition, { ...this.history, segments });
   }
 
   stored(segment: SegmentEntry): StoredSegment {
@@ -59,14 +59,14 @@ export class BackedPartition {
       const last = segments[index - 1];
       const hole = { startOffset: (last?.endOffset ?? endOffset) + 1, endOffset: segment?.startOffset ?? endOffset };
       if (hole.startOffset < Math.min(hole.endOffset, toOffset)) {
-        const markers = within(await this.abortsIn(hole, last!), nextOffset, toOffset);
+        const markers = sliceBatches(await this.abortsIn(hole, last!), nextOffset, toOffset);
         if (markers.length > 0) yield markers;
       }
       if (segment === null || Math.max(segment.startOffset, nextOffset) >= toOffset) return;
       // The last run is held back until the segment's checksum is known, so a damaged segment never arrives whole.
       let held: Uint8Array | null = null;
       for await (const chunk of this.chunks(segment)) {
-        const run = within(chunk, nextOffset, toOffset);
+        const run = sliceBatches(chunk, nextOffset, toOffset);
         if (run.length === 0) continue;
         if (held !== null) yield held;
         held = run;
@@ -134,10 +134,10 @@ export class BackedPartition {
       for (const walk = walkStored(run); walk.next(); ) {
         const { bytes, at, isOld } = header.open(run, walk.at, 0);
         gaps.take(bytes, at, isOld);
-        const facts = factsOf(bytes, at);
-        const goesOn = finder.take(facts);
-        if (!finder.isPast && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
-        if (!goesOn) return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
+        const facts = batchInfoOf(bytes, at);
+        const untilMoreAcknowledged = finder.take(facts);
+        if (!finder.isPastRestoreTime && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
+        if (!untilMoreAcknowledged) return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
       }
     }
     gaps.reach(endOffset);
@@ -145,8 +145,8 @@ export class BackedPartition {
   }
 
   /** Returns only transactional producers. */
-  private async producersAfter(segment: SegmentEntry | undefined): Promise<Map<bigint, ProducerFacts>> {
-    const producers = new Map<bigint, ProducerFacts>();
+  private async producersAfter(segment: SegmentEntry | undefined): Promise<Map<bigint, ProducerInfo>> {
+    const producers = new Map<bigint, ProducerInfo>();
     if (segment === undefined) return producers;
     const entries = decodeProducerSnapshot(await this.snapshot(segment), checksum);
     if (entries === null) throw new DamagedBackup(`${this.nameOf(segment)} has a damaged producer snapshot`);
@@ -226,7 +226,7 @@ class GapFinder {
   }
 }
 
-function within(batches: Uint8Array, fromOffset: number, toOffset: number): Uint8Array {
+function sliceBatches(batches: Uint8Array, fromOffset: number, toOffset: number): Uint8Array {
   let [from, to] = [0, 0];
   for (const walk = walkStored(batches); walk.next(); ) {
     const lastOffset = storedLastOffset(batches, walk.at);
@@ -237,7 +237,7 @@ function within(batches: Uint8Array, fromOffset: number, toOffset: number): Uint
   return batches.subarray(from, to);
 }
 
-function factsOf(bytes: Uint8Array, at: number): BatchFacts {
+function batchInfoOf(bytes: Uint8Array, at: number): BatchInfo {
   const isControl = view.batchIsControl(bytes, at);
   const marker = isControl ? readEndTransactionMarker(bytes, at) : null;
   const ofRecords = !isControl && view.batchIsTransactional(bytes, at) ? 'data' : 'plain';

@@ -9,7 +9,7 @@ import { withRetries } from '../../../client/with-retries.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import { inPieces } from '../../../operations/in-pieces.ts';
+import { inChunks } from '../../../operations/in-chunks.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';
@@ -30,7 +30,7 @@ const requestWaitMs = 30_000;
 const operation = { set: 0, remove: 1 } as const;
 
 /** Throws CommandError if the cluster cannot accept a restore from this client. */
-export async function survey(client: Client): Promise<TargetCluster> {
+export async function describeTarget(client: Client): Promise<TargetCluster> {
   const nodes = await client.admin.nodes();
   await checkBrokers(client, nodes);
   const { clusterId } = await client.call(apiKey.Metadata, { topics: [] });
@@ -84,7 +84,7 @@ export async function createTopic(client: Client, topic: PlannedTopic): Promise<
 
 /** Applies the topics' final configs, which opens them to clients. */
 export async function openTopics(client: Client, topics: readonly PlannedTopic[]): Promise<void> {
-  for (const some of inPieces(topics)) {
+  for (const some of inChunks(topics)) {
     const resources = some.map(({ name: resourceName, configs: final }) => ({
       resourceType: resourceType.topic,
       resourceName,

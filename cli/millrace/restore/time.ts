@@ -7,14 +7,14 @@ const form =
 const millisecondsForm = /^\d{12,13}$/;
 const dayMs = 86_400_000;
 
-export interface ReadTime {
+export interface ParsedTime {
   readonly timeMs: number;
   /** Shows the user how the text was interpreted. */
   readonly explanation: string;
 }
 
 /** Parses an ISO 8601 date or date-time, or epoch milliseconds. The default zone is local. Throws CommandError. */
-export function readTime(text: string, flag = '--at'): ReadTime {
+export function readTime(text: string, flag = '--at'): ParsedTime {
   if (millisecondsForm.test(text.trim())) return withZone(flag, text, Number(text));
   const match = form.exec(text.trim());
   if (match === null) {
@@ -45,7 +45,7 @@ export function readTime(text: string, flag = '--at'): ReadTime {
   };
 }
 
-function withZone(flag: string, text: string, timeMs: number): ReadTime {
+function withZone(flag: string, text: string, timeMs: number): ParsedTime {
   return { timeMs, explanation: `${flag} ${text} is ${timeText(timeMs)}` };
 }
 

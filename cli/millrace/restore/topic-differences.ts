@@ -2,7 +2,7 @@
 import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
-import { some } from './notes.ts';
+import { abbreviateList } from './notes.ts';
 import { hasOldTimestamps, type PartitionRecords, type PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 
@@ -28,10 +28,14 @@ function differencesOf(
     const details = partitions.map((each) => [each.entry.partition, detail(each)] as const).filter(([, own]) => own);
     if (details.length === 0) return [];
     const where = { topic: topic.entry.name, partitions: details.map(([partition]) => partition) };
-    return [{ kind, ...where, needsFlag, text: text(some(details.map(([, own]) => String(own)))) }];
+    return [{ kind, ...where, needsFlag, text: text(abbreviateList(details.map(([, own]) => String(own)))) }];
   });
   if (!isBetween) return found;
-  return [...found, ...emptiness(topic, partitions, areAllEmpty), ...settingChanges(topic, partitions.length)];
+  return [
+    ...found,
+    ...emptyTopicDifferences(topic, partitions, areAllEmpty),
+    ...settingChanges(topic, partitions.length),
+  ];
 }
 
 interface Rule {
@@ -53,7 +57,7 @@ const damageRule: Rule = {
     const texts = needed.map(([{ startOffset, endOffset }, cause]) => {
       return `${rangeText(entry.partition, { startOffset, endOffset: endOffset + 1 })} (${cause})`;
     });
-    return texts.length > 0 && some(texts);
+    return texts.length > 0 && abbreviateList(texts);
   },
   text: (details) =>
     `the backup is damaged at offsets ${details}. These records are left out, and transactions that reach into them are incomplete`,
@@ -128,7 +132,7 @@ function recordRules(topic: ChosenTopic): Rule[] {
 /**
  * A mistyped year must not silently restore an empty topic. The time is plausible if another topic has records by then.
  */
-function emptiness(
+function emptyTopicDifferences(
   { entry, before }: ChosenTopic,
   partitions: readonly PartitionRecords[],
   needsFlag: boolean,

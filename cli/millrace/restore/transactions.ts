@@ -10,7 +10,7 @@ export interface Stamp {
 }
 
 /** A producer's first transaction in a log whose marker follows the restore time. */
-export interface Pending {
+export interface PendingTransaction {
   readonly marker: Stamp;
   readonly isCommit: boolean;
   readonly lastData: Stamp;
@@ -21,7 +21,7 @@ export interface Evidence {
   readonly producerId: bigint;
   /** The last marker up to the restore time. `timeMs` is -1 if only the epoch is known. */
   readonly ended: Stamp | null;
-  readonly pending: Pending | null;
+  readonly pending: PendingTransaction | null;
 }
 
 /** Markers this close belong to one transaction, because the next one needs several round trips. */
@@ -40,16 +40,17 @@ interface Decision {
 }
 
 /** Since KIP-890, ending a transaction bumps the producer epoch. */
-const hasOwnEpoch = ({ marker, lastData }: Pending): boolean => marker.producerEpoch > lastData.producerEpoch;
+const hasOwnEpoch = ({ marker, lastData }: PendingTransaction): boolean =>
+  marker.producerEpoch > lastData.producerEpoch;
 
-export class Outcomes {
+export class TransactionOutcomes {
   private readonly decisions = new Map<bigint, Decision>();
 
   constructor(evidence: Iterable<Evidence>) {
     for (const [id, own] of Map.groupBy(evidence, ({ producerId }) => producerId)) this.decisions.set(id, decide(own));
   }
 
-  wasCommitted(producerId: bigint, pending: Pending): boolean {
+  wasCommitted(producerId: bigint, pending: PendingTransaction): boolean {
     const decision = this.decisions.get(producerId);
     const { producerEpoch, timeMs } = pending.marker;
     if (!pending.isCommit || decision === undefined || producerEpoch > decision.producerEpoch) return false;

@@ -3,9 +3,9 @@ import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import { restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { inPieces } from '../../../operations/in-pieces.ts';
-import type { Obstacle } from '../doctor/advice.ts';
-import { some } from './notes.ts';
+import { inChunks } from '../../../operations/in-chunks.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
+import { abbreviateList } from './notes.ts';
 import { readMark } from './progress-mark.ts';
 import { timeText } from './time.ts';
 
@@ -13,7 +13,7 @@ import { timeText } from './time.ts';
 export async function restoreMarks(client: Client): Promise<Map<string, string>> {
   const names = (await client.admin.listTopics()).visible.filter((each) => !each.isInternal).map(({ name }) => name);
   const marks = new Map<string, string>();
-  for (const piece of inPieces(names.filter((name) => !name.startsWith('__remote_log_')))) {
+  for (const piece of inChunks(names.filter((name) => !name.startsWith('__remote_log_')))) {
     const configurationKeys = [restoreKey];
     const resources = piece.map((resourceName) => ({
       resourceType: resourceType.topic,
@@ -28,10 +28,10 @@ export async function restoreMarks(client: Client): Promise<Map<string, string>>
 }
 
 /** Returns a warning for each running or interrupted restore, based on the topics that the user may describe. */
-export async function unfinishedRestores(client: Client): Promise<Obstacle[]> {
+export async function unfinishedRestores(client: Client): Promise<Diagnostic[]> {
   const closed = [...(await restoreMarks(client))].filter(([, text]) => text !== '');
   return [...Map.groupBy(closed, ([, text]) => sourceText(text))].map(([source, topics]) => ({
-    what: `The restore of ${some(topics.map(([name]) => name).sort())} from ${source} is not finished. Clients cannot use these topics, and backups leave them out.`,
+    what: `The restore of ${abbreviateList(topics.map(([name]) => name).sort())} from ${source} is not finished. Clients cannot use these topics, and backups leave them out.`,
     advice: 'If `millrace backup restore` is no longer running, run the same command again, or delete the topics.',
   }));
 }

@@ -28,18 +28,18 @@ export async function runScrub(client: Client, options: ScrubOptions, context: C
   const named = (options.topic ?? []).map((name) => ({ name }));
   const { topics } = await client.call(apiKey.Metadata, { topics: named, allowAutoTopicCreation: false });
   for (const { errorCode, name } of topics) throwIfError(errorCode, `topic ${name}`);
-  report(await askBrokers(client, options, (node) => scrubBroker(client, node, options, context)), options, context);
+  report(await queryBrokers(client, options, (node) => scrubBroker(client, node, options, context)), options, context);
 }
 
 export async function showScrubs(client: Client, options: ScrubOptions, context: Context): Promise<void> {
   report(
-    await askBrokers(client, options, async (node) => (await askScrubber(client, node)) ?? noScrubber),
+    await queryBrokers(client, options, async (node) => (await askScrubber(client, node)) ?? noScrubber),
     options,
     context,
   );
 }
 
-async function askBrokers(client: Client, { broker }: ScrubOptions, ask: (node: number) => Promise<Result>) {
+async function queryBrokers(client: Client, { broker }: ScrubOptions, ask: (node: number) => Promise<Result>) {
   const { brokers } = await registeredBrokers(client);
   const chosen = brokers.filter(({ brokerId }) => broker === undefined || brokerId === broker);
   if (chosen.length === 0) throw new CommandError(`The cluster has no broker ${broker}.`);

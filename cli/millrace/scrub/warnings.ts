@@ -7,12 +7,12 @@ import {
   type ScrubStatus,
 } from '../../../engine/protocol/scrub-report.ts';
 import { countText } from '../../../operations/count-text.ts';
-import type { Obstacle } from '../doctor/advice.ts';
+import type { Diagnostic } from '../doctor/advice.ts';
 import { askScrubber, failureText, offsetsText } from './ask-scrubber.ts';
 
 const namedCount = 5;
 
-export async function corruptionWarnings(client: Client): Promise<Obstacle[]> {
+export async function corruptionWarnings(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   const results = await Promise.all(brokers.map(({ nodeId }) => askScrubber(client, nodeId).catch(failureText)));
   const warnings = results.flatMap((status, at) =>
@@ -22,12 +22,12 @@ export async function corruptionWarnings(client: Client): Promise<Obstacle[]> {
   return advice === undefined ? warnings : [...warnings, { what: 'Could not check for corrupt records.', advice }];
 }
 
-export function warningsOf(broker: number, { corruptions, unresolvedCount }: ScrubStatus): Obstacle[] {
+export function warningsOf(broker: number, { corruptions, unresolvedCount }: ScrubStatus): Diagnostic[] {
   const warnings = corruptions
     .filter(isUnresolved)
     .slice(0, namedCount)
     .map((corruption) => ({
-      what: `Broker ${broker} has corrupt data at ${placeOf(corruption)}: ${corruption.detail}.`,
+      what: `Broker ${broker} has corrupt data at ${rangeText(corruption)}: ${corruption.detail}.`,
       advice: adviceFor(corruption),
     }));
   if (unresolvedCount > namedCount) {
@@ -37,14 +37,14 @@ export function warningsOf(broker: number, { corruptions, unresolvedCount }: Scr
   const repaired = corruptions.filter(({ state }) => state === 'repaired' || state === 'rebuilding');
   if (repaired.length > 0) {
     warnings.push({
-      what: `Broker ${broker} has replaced ${countText(repaired.length, 'corrupt range')}, most recently ${placeOf(repaired.at(-1)!)}.`,
+      what: `Broker ${broker} has replaced ${countText(repaired.length, 'corrupt range')}, most recently ${rangeText(repaired.at(-1)!)}.`,
       advice: 'Check its disk and memory. This warning clears when `millrace scrub` finds nothing more.',
     });
   }
   return warnings;
 }
 
-function placeOf(corruption: Corruption): string {
+function rangeText(corruption: Corruption): string {
   return `offsets ${offsetsText(corruption)} of ${corruption.topic}-${corruption.partition}`;
 }
 

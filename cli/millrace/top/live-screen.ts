@@ -13,16 +13,16 @@ const quitKeys = ['q', 'Q', '\x03', '\x04'];
 export class LiveScreen implements Disposable {
   private readonly output: WriteStream;
   private readonly input: ReadStream | null;
-  private readonly typed: (keys: Buffer) => void;
+  private readonly onKeys: (keys: Buffer) => void;
   private linesFor: (height: number) => readonly ScreenLine[] = () => [];
 
   constructor(output: WriteStream, input: ReadStream | null, quit: () => void) {
     this.output = output;
     this.input = input;
-    this.typed = (keys) => {
+    this.onKeys = (keys) => {
       if (quitKeys.some((key) => keys.includes(key))) quit();
     };
-    input?.setRawMode(true).on('data', this.typed);
+    input?.setRawMode(true).on('data', this.onKeys);
     output.on('resize', this.draw).write(enter);
   }
 
@@ -33,7 +33,7 @@ export class LiveScreen implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.input?.off('data', this.typed).setRawMode(false).pause();
+    this.input?.off('data', this.onKeys).setRawMode(false).pause();
     this.output.off('resize', this.draw).write(leave);
   }
 

@@ -1,4 +1,4 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { KafkaError, NoResponse, throwIfError } from '../../../client/errors.ts';
 import { addUp, clientKey, type LoadRates, loadRates, readLoad } from '../../../client/load.ts';
@@ -93,14 +93,14 @@ export function overviewOf(readings: readonly BrokerReading[]): Omit<Overview, '
       partitionName,
     ).sort(busiestFirst),
     clients: addUp(clients, clientKey).sort(busiestFirst),
-    groups: wholeGroups(known.flatMap((broker) => broker.groups)),
+    groups: mergeGroupTotals(known.flatMap((broker) => broker.groups)),
   };
 }
 
 const busiestFirst = (a: Traffic, b: Traffic): number => b.bytesIn + b.bytesOut - a.bytesIn - a.bytesOut;
 
 /** The partitions of a share group are spread over the brokers. */
-function wholeGroups(parts: readonly GroupTotals[]): GroupTotals[] {
+function mergeGroupTotals(parts: readonly GroupTotals[]): GroupTotals[] {
   const greater = (a: number | null, b: number | null) => (a === null || b === null ? (a ?? b) : Math.max(a, b));
   const join = (a: GroupTotals, b: GroupTotals): GroupTotals => ({
     ...a,

@@ -20,7 +20,7 @@ export function screenOf(overview: Overview, maxRows: number, height: number, wi
   const tables = tablesOf(overview);
   if (withShards) tables.splice(1, 0, shardTable(overview));
   const wanted = tables.map(({ rows }, at) => (at === 0 ? rows.length : Math.min(rows.length, maxRows)));
-  const shown = share(height - 1 - 2 * tables.length, wanted);
+  const shown = allocateLines(height - 1 - 2 * tables.length, wanted);
   const sum = (key: 'bytesIn' | 'bytesOut'): string =>
     bytesText(overview.brokers.reduce((all, { load }) => all + (load?.[key] ?? 0), 0));
   const title = `${overview.time.slice(11, 19)} UTC   in ${sum('bytesIn')}/s   out ${sum('bytesOut')}/s`;
@@ -92,7 +92,7 @@ function rowText(cells: readonly string[]): string {
 }
 
 /** Allocates lines round-robin, so that a long table does not crowd out the others. */
-function share(lines: number, wanted: readonly number[]): number[] {
+function allocateLines(lines: number, wanted: readonly number[]): number[] {
   const given = wanted.map(() => 0);
   for (
     let left = Math.min(

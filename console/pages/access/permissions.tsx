@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import { aclResource, constantOf, operationsOn } from '../../../engine/security/acl-codes.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask, restRoot } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi, restRoot } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { type Rule, type RuleSet, resourceText, warningToAdd, warningToDelete, wordsOf } from '../../lock-out.ts';
 import { Card, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
-import { needing } from './needing.ts';
+import { withPermissionHint } from './with-permission-hint.ts';
 
 interface Permissions extends RuleSet {
   readonly hasAuthorizer: boolean;
@@ -17,7 +17,7 @@ interface Permissions extends RuleSet {
 
 const maxShown = 500;
 
-const load = () => needing('Describe', ask<Permissions>('/console/api/permissions'));
+const load = () => withPermissionHint('Describe', callApi<Permissions>('/console/api/permissions'));
 
 export function Permissions() {
   const { value, problem, reload } = useData(load, []);
@@ -34,9 +34,9 @@ export function Permissions() {
   return (
     <>
       <Problem text={problem} />
-      <Changes needs="Alter">
+      <WriteControls needs="Alter">
         <NewRule added={reload} />
-      </Changes>
+      </WriteControls>
       <Rules known={value} deleted={reload} />
     </>
   );
@@ -57,7 +57,10 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
         </p>
       );
       if (!(await confirmAction({ title: 'Delete this ACL?', action: 'Delete it', children }))) return;
-      await needing('Alter', ask(`${await restRoot()}/acls?${new URLSearchParams({ ...rule })}`, 'DELETE'));
+      await withPermissionHint(
+        'Alter',
+        callApi(`${await restRoot()}/acls?${new URLSearchParams({ ...rule })}`, 'DELETE'),
+      );
       deleted();
     });
   return (
@@ -79,7 +82,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
           wordsOf(rule.operation),
           <span class="name">{resourceText(rule)}</span>,
           rule.host === '*' ? <span class="soft">everywhere</span> : rule.host,
-          <Changes needs="Alter">
+          <WriteControls needs="Alter">
             <button
               type="button"
               class="danger"
@@ -89,7 +92,7 @@ function Rules({ known, deleted }: { readonly known: Permissions | undefined; re
             >
               Delete
             </button>
-          </Changes>,
+          </WriteControls>,
         ])}
         empty={wanted === '' ? emptyText(known) : 'No matching ACLs.'}
       />
@@ -119,7 +122,7 @@ function NewRule({ added }: { readonly added: () => void }) {
       const warning = warningToAdd(rule, await load());
       const request = { title: 'Add this ACL?', action: 'Add it', children: <p>{warning}</p> };
       if (warning !== '' && !(await confirmAction(request))) return;
-      await needing('Alter', ask(`${await restRoot()}/acls`, 'POST', rule));
+      await withPermissionHint('Alter', callApi(`${await restRoot()}/acls`, 'POST', rule));
       form.reset();
       setResource('TOPIC');
       added();
@@ -143,13 +146,13 @@ function NewRule({ added }: { readonly added: () => void }) {
         <label>
           Operation
           <select name="operation">
-            <Words constants={operations} />
+            <EnumOptions constants={operations} />
           </select>
         </label>
         <label>
           Resource
           <select name="resource" value={resource} onChange={({ currentTarget }) => setResource(currentTarget.value)}>
-            <Words constants={resources.map(([name]) => name)} />
+            <EnumOptions constants={resources.map(([name]) => name)} />
           </select>
         </label>
         {resource !== 'CLUSTER' && <ResourceName />}
@@ -165,7 +168,7 @@ function NewRule({ added }: { readonly added: () => void }) {
   );
 }
 
-function Words({ constants }: { readonly constants: readonly string[] }) {
+function EnumOptions({ constants }: { readonly constants: readonly string[] }) {
   return (
     <>
       {constants.map((name) => (

@@ -1,13 +1,13 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
-import { needing } from './needing.ts';
+import { withPermissionHint } from './with-permission-hint.ts';
 
 /** A null name means the default entity. */
 type Entity = Readonly<Record<string, string | null>>;
@@ -48,11 +48,12 @@ function entityText(entity: Entity): string {
     .join(', ');
 }
 
-const save = (entity: Entity, limits: Quota['limits']) => needing('AlterConfigs', ask(path, 'PUT', { entity, limits }));
+const save = (entity: Entity, limits: Quota['limits']) =>
+  withPermissionHint('AlterConfigs', callApi(path, 'PUT', { entity, limits }));
 
 export function Quotas() {
   const { value, problem, reload } = useData(
-    () => needing('DescribeConfigs', ask<readonly Quota[]>(path)),
+    () => withPermissionHint('DescribeConfigs', callApi<readonly Quota[]>(path)),
     [],
     refreshMs,
   );
@@ -75,14 +76,14 @@ export function Quotas() {
   return (
     <>
       <Problem text={problem || error} />
-      <Changes needs="AlterConfigs">
+      <WriteControls needs="AlterConfigs">
         <QuotaForm
           key={`${savedCount} ${chosen === undefined ? '' : JSON.stringify(chosen.entity)}`}
           quota={chosen}
           saved={saved}
           cancelled={() => choose(undefined)}
         />
-      </Changes>
+      </WriteControls>
       <Card title="Quotas">
         <Table
           heads={['For', 'Limits', '']}
@@ -93,7 +94,7 @@ export function Quotas() {
                 {names[key] ?? key}: {limit === null ? 'no limit' : count(limit)}
               </div>
             )),
-            <Changes needs="AlterConfigs">
+            <WriteControls needs="AlterConfigs">
               <div class="actions">
                 <button
                   type="button"
@@ -113,7 +114,7 @@ export function Quotas() {
                   Remove
                 </button>
               </div>
-            </Changes>,
+            </WriteControls>,
           ])}
           empty="No quotas yet, so clients are not throttled."
         />
@@ -142,7 +143,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
     run(async () => {
       const entity =
         quota?.entity ??
-        Object.fromEntries(kinds[kind].map((type) => [type, isForOthers(form, type) ? null : fieldOf(form, type)]));
+        Object.fromEntries(kinds[kind].map((type) => [type, isDefaultEntity(form, type) ? null : fieldOf(form, type)]));
       const limits = keys.flatMap(([key]): (readonly [string, number | null])[] => {
         const text = fieldOf(form, key);
         if (text !== '') return [[key, Number(text)]];
@@ -201,7 +202,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
   );
 }
 
-const isForOthers = (form: HTMLFormElement, type: string): boolean => fieldOf(form, `${type} others`) !== '';
+const isDefaultEntity = (form: HTMLFormElement, type: string): boolean => fieldOf(form, `${type} others`) !== '';
 
 /** Selects a named entity or the default entity. */
 function EntityName({ type }: { readonly type: string }) {

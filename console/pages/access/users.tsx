@@ -1,12 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit, textIn } from '../../forms.ts';
-import { Card, Done, Problem } from '../../parts.tsx';
+import { Card, Problem, SuccessMessage } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { needing } from './needing.ts';
+import { withPermissionHint } from './with-permission-hint.ts';
 
 interface User {
   readonly name: string;
@@ -17,7 +17,11 @@ const path = '/console/api/users';
 const refreshMs = 5000;
 
 export function Users() {
-  const { value, problem, reload } = useData(() => needing('Describe', ask<readonly User[]>(path)), [], refreshMs);
+  const { value, problem, reload } = useData(
+    () => withPermissionHint('Describe', callApi<readonly User[]>(path)),
+    [],
+    refreshMs,
+  );
   const [error, run, isBusy] = useAction();
   /** The user whose password is being changed. */
   const [chosen, choose] = useState<string>();
@@ -31,23 +35,23 @@ export function Users() {
     run(async () => {
       const children = <p>Clients will no longer be able to authenticate as this user.</p>;
       if (!(await confirmAction({ title: `Delete the user ${name}?`, action: 'Delete the user', children }))) return;
-      await needing('Alter', ask(`${path}?${new URLSearchParams({ name })}`, 'DELETE'));
+      await withPermissionHint('Alter', callApi(`${path}?${new URLSearchParams({ name })}`, 'DELETE'));
       saved(`The user ${name} was deleted.`);
     });
   return (
     <>
       <Problem text={problem || error} />
-      <Changes needs="Alter">
+      <WriteControls needs="Alter">
         <UserForm key={chosen ?? ''} name={chosen} saved={saved} cancelled={() => choose(undefined)} />
-      </Changes>
-      <Done text={done} />
+      </WriteControls>
+      <SuccessMessage text={done} />
       <Card title="SCRAM users">
         <Table
           heads={['User', 'Mechanisms', '']}
           rows={value?.map(({ name, mechanisms }) => [
             <span class="name">{name}</span>,
             mechanisms.join(', '),
-            <Changes needs="Alter">
+            <WriteControls needs="Alter">
               <div class="actions">
                 <button
                   type="button"
@@ -67,7 +71,7 @@ export function Users() {
                   Delete
                 </button>
               </div>
-            </Changes>,
+            </WriteControls>,
           ])}
           empty="No users yet. This list shows SCRAM users, not PLAIN or OAuth users."
         />
@@ -97,10 +101,10 @@ function UserForm({ name, saved, cancelled }: UserFormProps) {
       if (name === undefined) {
         const created = fieldOf(form, 'name');
         const mechanism = fieldOf(form, 'mechanism');
-        await needing('Alter', ask(path, 'PUT', { name: created, password, mechanism }));
+        await withPermissionHint('Alter', callApi(path, 'PUT', { name: created, password, mechanism }));
         saved(`The user ${created} was created.`);
       } else {
-        await needing('Alter', ask(`${path}/password`, 'PUT', { name, password }));
+        await withPermissionHint('Alter', callApi(`${path}/password`, 'PUT', { name, password }));
         saved(`The password of ${name} was changed.`);
       }
       form.reset();

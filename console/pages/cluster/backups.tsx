@@ -1,8 +1,8 @@
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { Card, Facts, Heading, Loaded, Problem, Tag, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { bytes, count, countOf, timeSpan } from '../../texts.ts';
+import { bytes, count, pluralize, timeSpan } from '../../texts.ts';
 
 /** The only details available for an encrypted backup. */
 interface NamedBackup {
@@ -39,7 +39,7 @@ interface Backups {
 }
 
 export function BackupsPage() {
-  const data = useData(() => ask<Backups>('/console/api/backups'), [], 30_000);
+  const data = useData(() => callApi<Backups>('/console/api/backups'), [], 30_000);
   return (
     <>
       <Heading title="Backups">
@@ -56,7 +56,7 @@ export function BackupsPage() {
             </Card>
           ) : (
             <>
-              <Newest {...all} />
+              <NewestBackup {...all} />
               {all.destinations.map((each) => (
                 <DestinationCard key={each.address} destination={each} all={all} />
               ))}
@@ -71,7 +71,7 @@ export function BackupsPage() {
 const ageOf = ({ takenAtMs }: NamedBackup, nowMs: number): string => timeSpan(Math.max(0, nowMs - takenAtMs));
 
 /** A backup of some topics, or of another cluster, must not make this cluster look safe. */
-function Newest({ clusterId, nowMs, destinations }: Backups) {
+function NewestBackup({ clusterId, nowMs, destinations }: Backups) {
   const own = destinations
     .flatMap(({ backups = [] }) => backups)
     .filter((each) => each.clusterId === clusterId)
@@ -119,7 +119,7 @@ function DestinationCard({ destination, all }: { readonly destination: Destinati
     ) : (
       <details>
         <summary>
-          <Tag kind="warn">{countOf(backup.warningCount, 'warning')}</Tag>
+          <Tag kind="warn">{pluralize(backup.warningCount, 'warning')}</Tag>
         </summary>
         {backup.warnings.map((text) => (
           <p key={text} class="name">

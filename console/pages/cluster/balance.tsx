@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Heading, Problem } from '../../parts.tsx';
@@ -45,7 +45,7 @@ function Planner({ operation }: { readonly operation: Operation }) {
     run(async () => {
       const flags = { ...moveFlags(form), tolerance: Number(fieldOf(form, 'tolerance')) };
       setPlanned(undefined);
-      setPlanned({ flags, plan: await ask<Plan>('/console/api/balance/plan', 'POST', flags) });
+      setPlanned({ flags, plan: await callApi<Plan>('/console/api/balance/plan', 'POST', flags) });
     }),
   );
   const execute = () =>
@@ -78,13 +78,13 @@ function Planner({ operation }: { readonly operation: Operation }) {
       {plan !== undefined && (
         <Card title="Plan">
           <PlannedLoads plan={plan} />
-          <Changes needs="Alter">
+          <WriteControls needs="Alter">
             {plan.count > 0 && (
               <button type="button" class="main" disabled={isBusy} onClick={execute}>
                 Balance the cluster
               </button>
             )}
-          </Changes>
+          </WriteControls>
         </Card>
       )}
       {plan !== undefined && plan.count > 0 && (

@@ -1,8 +1,8 @@
 import { useRef } from 'preact/hooks';
 import { path } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { onSubmit } from '../../forms.ts';
 import { Bar, Card, Heading, Loaded, Problem, Tag } from '../../parts.tsx';
@@ -46,7 +46,7 @@ export function BrokersPage() {
 }
 
 function Brokers({ operation }: { readonly operation: Operation }) {
-  const data = useData(() => ask<readonly Broker[]>('/console/api/brokers'), [operation.stage], 5000);
+  const data = useData(() => callApi<readonly Broker[]>('/console/api/brokers'), [operation.stage], 5000);
   return (
     <>
       <Loaded data={data}>
@@ -88,10 +88,10 @@ function BrokerList({ brokers, operation }: { readonly brokers: readonly Broker[
           Settings
         </a>
       )}
-      <Changes needs="Alter">
+      <WriteControls needs="Alter">
         {isCordoned(broker) && button('Refill', broker.id, refill)}
         {(broker.replicas > 0 || (broker.isUp && !isCordoned(broker))) && button('Drain', broker.id, drain)}
-      </Changes>
+      </WriteControls>
     </div>,
   ];
   return (
@@ -102,12 +102,12 @@ function BrokerList({ brokers, operation }: { readonly brokers: readonly Broker[
         rows={brokers.map(rowOf)}
         empty=""
       />
-      <Changes needs="Alter">
+      <WriteControls needs="Alter">
         <form class="row" ref={form} onSubmit={onSubmit(() => undefined)}>
           <MoveFields />
           <p class="explanation wide">These apply to a drain or a refill. The throttle applies to each broker.</p>
         </form>
-      </Changes>
+      </WriteControls>
     </Card>
   );
 }
@@ -125,7 +125,7 @@ function stateOf(broker: Broker) {
 
 async function drain(id: number, flags: ReturnType<typeof moveFlags>, operation: Operation): Promise<void> {
   const request = { ...flags, sample: 0, tolerance: 10, without: [id] };
-  const plan = await ask<Plan>('/console/api/balance/plan', 'POST', request);
+  const plan = await callApi<Plan>('/console/api/balance/plan', 'POST', request);
   if (plan.isStuck) throw new Error(plan.warnings.join(' '));
   const children = (
     <>

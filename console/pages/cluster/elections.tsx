@@ -1,19 +1,19 @@
 import { useState } from 'preact/hooks';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { useIsComplete } from '../../page-access.tsx';
-import { Card, Done, Heading, Loaded, Problem, Tag } from '../../parts.tsx';
+import { Card, Heading, Loaded, Problem, SuccessMessage, Tag } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
-import { count, countOf } from '../../texts.ts';
+import { count, pluralize } from '../../texts.ts';
 
-interface Place {
+interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
 }
 
-interface Candidate extends Place {
+interface Candidate extends TopicPartition {
   readonly leader: number;
   readonly replicas: readonly number[];
   readonly inSyncReplicas: readonly number[];
@@ -21,12 +21,12 @@ interface Candidate extends Place {
 
 interface Outcome {
   readonly elected: number;
-  readonly failed: readonly (Place & { readonly reason: string })[];
+  readonly failed: readonly (TopicPartition & { readonly reason: string })[];
 }
 
 const address = '/console/api/elections';
 const maxFailuresShown = 3;
-const nameOf = ({ topic, partition }: Place): string => `${topic}-${partition}`;
+const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
 const isElectable = ({ leader, replicas, inSyncReplicas }: Candidate): boolean =>
   leader >= 0 && inSyncReplicas.includes(replicas[0]!);
 
@@ -42,7 +42,7 @@ export function ElectionsPage() {
 }
 
 function confirmElection(chosen: readonly Candidate[], isUnclean: boolean): Promise<boolean> {
-  const which = chosen.length === 1 ? nameOf(chosen[0]!) : countOf(chosen.length, 'partition');
+  const which = chosen.length === 1 ? nameOf(chosen[0]!) : pluralize(chosen.length, 'partition');
   const text = isUnclean
     ? 'An out-of-sync replica becomes the leader. Any records that it lacks are permanently lost, even acknowledged ones. If an in-sync replica can be recovered, wait for it instead.'
     : 'Clients switch to the new leaders within moments, and no record is lost.';
@@ -55,7 +55,7 @@ function confirmElection(chosen: readonly Candidate[], isUnclean: boolean): Prom
 
 function Candidates() {
   const isComplete = useIsComplete();
-  const data = useData(() => ask<{ count: number; partitions: readonly Candidate[] }>(address), [], 2000);
+  const data = useData(() => callApi<{ count: number; partitions: readonly Candidate[] }>(address), [], 2000);
   const [problem, run, isBusy] = useAction();
   const [done, setDone] = useState('');
   const elect = (chosen: readonly Candidate[], isUnclean = false) =>
@@ -63,20 +63,20 @@ function Candidates() {
       setDone('');
       if (!(await confirmElection(chosen, isUnclean))) return;
       const partitions = chosen.map(({ topic, partition }) => ({ topic, partition }));
-      const { elected, failed } = await ask<Outcome>(address, 'POST', {
+      const { elected, failed } = await callApi<Outcome>(address, 'POST', {
         type: isUnclean ? 'UNCLEAN' : 'PREFERRED',
         partitions,
       });
       data.reload();
-      if (elected > 0 || failed.length === 0) setDone(`Elected ${countOf(elected, 'leader')}.`);
+      if (elected > 0 || failed.length === 0) setDone(`Elected ${pluralize(elected, 'leader')}.`);
       const reasons = failed.slice(0, maxFailuresShown).map((each) => `${nameOf(each)}: ${each.reason}`);
-      if (failed.length > 0) throw new Error(`${countOf(failed.length, 'election')} failed. ${reasons.join(' ')}`);
+      if (failed.length > 0) throw new Error(`${pluralize(failed.length, 'election')} failed. ${reasons.join(' ')}`);
     });
   const action = (each: Candidate) => {
     if (each.leader >= 0 && !isElectable(each)) return <span class="soft">the preferred leader is not in sync</span>;
     const isUnclean = each.leader < 0;
     return (
-      <Changes needs="Alter">
+      <WriteControls needs="Alter">
         <div class="actions">
           <button
             type="button"
@@ -87,14 +87,14 @@ function Candidates() {
             {isUnclean ? 'Unclean election' : 'Elect'}
           </button>
         </div>
-      </Changes>
+      </WriteControls>
     );
   };
   const electable = data.value?.partitions.filter(isElectable) ?? [];
   return (
     <Card>
       <Problem text={problem} />
-      {done !== '' && <Done text={done} />}
+      {done !== '' && <SuccessMessage text={done} />}
       <Loaded data={data}>
         {({ count: all, partitions }) => (
           <>
@@ -108,7 +108,7 @@ function Candidates() {
                   : 'Every visible partition is led by its preferred leader.'
               }
             >
-              <Changes needs="Alter">
+              <WriteControls needs="Alter">
                 <button
                   type="button"
                   class="main"
@@ -117,7 +117,7 @@ function Candidates() {
                 >
                   Elect all preferred leaders
                 </button>
-              </Changes>
+              </WriteControls>
             </List>
             {all > partitions.length && <p class="soft">These are the first of {count(all)}.</p>}
           </>

@@ -1,8 +1,8 @@
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { Card, Facts, Heading, Loaded, NameLink, Problem, Tag, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { count, countOf, countOrUnknown, timeSpan } from '../../texts.ts';
+import { count, countOrUnknown, pluralize, timeSpan } from '../../texts.ts';
 
 const tagKinds = {
   MIRRORING: 'good',
@@ -37,7 +37,7 @@ interface Mirror extends Progress {
 }
 
 export function MirrorsPage() {
-  const data = useData(() => ask<{ mirrors: readonly Mirror[] }>('/console/api/mirrors'), [], 5000);
+  const data = useData(() => callApi<{ mirrors: readonly Mirror[] }>('/console/api/mirrors'), [], 5000);
   return (
     <>
       <Heading title="Mirrors">
@@ -103,7 +103,7 @@ function rowOf({ task, count: mirrored, succeededAtMs, skipped }: SyncTask) {
   const reasons = (
     <details>
       <summary>
-        <Tag kind="warn">{countOf(skipped.length, 'reason')}</Tag>
+        <Tag kind="warn">{pluralize(skipped.length, 'reason')}</Tag>
       </summary>
       {skipped.map((text) => (
         <p key={text} class="name">

@@ -1,8 +1,8 @@
 /** Shared components for pages that start an operation under the cluster's lease. */
 import type { ComponentChildren } from 'preact';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes, ReadOnly } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { ReadOnly, WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf } from '../../forms.ts';
 import { Card, Loaded, Problem, Tag, Time } from '../../parts.tsx';
@@ -37,9 +37,9 @@ const isActive = (run: Run | null): boolean => run?.state === 'running' || run?.
 
 /** Shows the current operation above the children, and hides their controls from users who cannot alter the cluster. */
 export function WithOperation({ children }: { readonly children: (operation: Operation) => ComponentChildren }) {
-  const data = useData(() => ask<OperationState>('/console/api/operation'), [], 1000);
+  const data = useData(() => callApi<OperationState>('/console/api/operation'), [], 1000);
   const start: Operation['start'] = async (address, method, body) => {
-    await ask(address, method, body);
+    await callApi(address, method, body);
     data.reload();
     scrollTo({ top: 0 });
   };
@@ -74,7 +74,7 @@ function RunCard({ run }: { readonly run: Run }) {
         </p>
       );
       if (await confirmAction({ title: `Stop the operation “${title}”?`, action: 'Stop it', children }))
-        await ask(`/console/api/operation?id=${id}`, 'DELETE');
+        await callApi(`/console/api/operation?id=${id}`, 'DELETE');
     });
   return (
     <Card>
@@ -82,13 +82,13 @@ function RunCard({ run }: { readonly run: Run }) {
         <h3>
           {isActive(run) ? 'Operation' : 'Last operation'}: {title} <Tag kind={stateKinds[state]}>{state}</Tag>
         </h3>
-        <Changes needs="Alter">
+        <WriteControls needs="Alter">
           {state === 'running' && (
             <button type="button" class="danger" disabled={isBusy} onClick={stop}>
               Stop
             </button>
           )}
-        </Changes>
+        </WriteControls>
       </div>
       <Problem text={problem || (state === 'failed' ? run.problem! : '')} />
       <details open={isActive(run)}>

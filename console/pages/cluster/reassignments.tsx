@@ -1,7 +1,7 @@
 import { path } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Bar, Card, Heading, Loaded, Problem } from '../../parts.tsx';
@@ -32,8 +32,8 @@ export function ReassignmentsPage({ topic }: { readonly topic: string }) {
       <WithOperation>
         {(operation) => (
           <>
-            <Ongoing operation={operation} />
-            <Changes needs="Alter">
+            <OngoingReassignments operation={operation} />
+            <WriteControls needs="Alter">
               <Card title="New reassignment">
                 <form
                   class="row"
@@ -47,7 +47,7 @@ export function ReassignmentsPage({ topic }: { readonly topic: string }) {
                 </form>
                 {topic !== '' && <NewReplicas topic={topic} operation={operation} />}
               </Card>
-            </Changes>
+            </WriteControls>
           </>
         )}
       </WithOperation>
@@ -55,8 +55,8 @@ export function ReassignmentsPage({ topic }: { readonly topic: string }) {
   );
 }
 
-function Ongoing({ operation }: { readonly operation: Operation }) {
-  const data = useData(() => ask<readonly Reassignment[]>(address), [operation.stage], 2000);
+function OngoingReassignments({ operation }: { readonly operation: Operation }) {
+  const data = useData(() => callApi<readonly Reassignment[]>(address), [operation.stage], 2000);
   const [problem, run, isBusy] = useAction();
   const cancel = ({ topic, partition }: Reassignment) =>
     run(async () => {
@@ -92,7 +92,7 @@ function Ongoing({ operation }: { readonly operation: Operation }) {
         </div>
       );
     }),
-    <Changes needs="Alter">
+    <WriteControls needs="Alter">
       <div class="actions">
         {!operation.isActive && (
           <button type="button" disabled={isBusy} onClick={() => cancel(each)}>
@@ -100,7 +100,7 @@ function Ongoing({ operation }: { readonly operation: Operation }) {
           </button>
         )}
       </div>
-    </Changes>,
+    </WriteControls>,
   ];
   return (
     <Card title="In progress">
@@ -137,7 +137,7 @@ function NewReplicas({ topic, operation }: { readonly topic: string; readonly op
     run(async () => {
       const body = { ...moveFlags(form), partitions: requestsIn(form, topic, data.value!) };
       if (body.partitions.length === 0) throw new Error('Enter new replicas for at least one partition.');
-      const { moves, summary, warnings } = await ask<{ moves: string[]; summary: string; warnings: string[] }>(
+      const { moves, summary, warnings } = await callApi<{ moves: string[]; summary: string; warnings: string[] }>(
         `${address}/plan`,
         'POST',
         body,

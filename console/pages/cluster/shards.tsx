@@ -1,6 +1,6 @@
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
-import { Bar, Card, LeftOut, Loaded } from '../../parts.tsx';
+import { Bar, Card, Loaded, OmittedNotice } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -18,7 +18,7 @@ interface BrokerShards {
 }
 
 export function Shards() {
-  const data = useData(() => ask<readonly BrokerShards[]>('/console/api/shards'), [], 2000);
+  const data = useData(() => callApi<readonly BrokerShards[]>('/console/api/shards'), [], 2000);
   const rowsOf = ({ id, shards }: BrokerShards) =>
     (shards ?? []).map(({ shard, busy, requests, connections }) => [
       id,
@@ -42,8 +42,11 @@ export function Shards() {
               rows={brokers.flatMap(rowsOf)}
               empty=""
             />
-            <LeftOut reason="Only Millrace has shards, and these brokers report none" names={idsWith(brokers, null)} />
-            <LeftOut reason="These brokers are not responding" names={idsWith(brokers, undefined)} />
+            <OmittedNotice
+              reason="Only Millrace has shards, and these brokers report none"
+              names={idsWith(brokers, null)}
+            />
+            <OmittedNotice reason="These brokers are not responding" names={idsWith(brokers, undefined)} />
           </>
         )}
       </Loaded>

@@ -1,10 +1,10 @@
 /** Actions on dead letters. Each asks for confirmation, and resolves to an outcome message, if any. */
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { countOf } from '../../texts.ts';
+import { callApi } from '../../api.ts';
+import { pluralize } from '../../texts.ts';
 import { type Letter, type LetterPosition, lettersAddress } from './letter.tsx';
 
-interface Replayed {
+interface ReplayResult {
   readonly replayed: number;
   readonly alreadyReplayed: number;
   readonly gone: readonly unknown[];
@@ -15,22 +15,23 @@ interface Replayed {
 /** The maximum number of skipped dead letters listed in a message. */
 const maxNamed = 3;
 
-const askReplay = (topic: string, which: object) => ask<Replayed>(`${lettersAddress(topic)}/replays`, 'POST', which);
+const requestReplay = (topic: string, which: object) =>
+  callApi<ReplayResult>(`${lettersAddress(topic)}/replays`, 'POST', which);
 
-function skippedText({ skipped }: Replayed): string {
+function skippedText({ skipped }: ReplayResult): string {
   const named = skipped
     .slice(0, maxNamed)
     .map(({ partition, offset, reason }) => ` ${partition}:${offset}: ${reason}.`);
-  return skipped.length === 0 ? '' : `Skipped: ${countOf(skipped.length, 'dead letter')}.${named.join('')}`;
+  return skipped.length === 0 ? '' : `Skipped: ${pluralize(skipped.length, 'dead letter')}.${named.join('')}`;
 }
 
 async function replay(topic: string, which: object): Promise<string> {
-  const outcome = await askReplay(topic, which);
+  const outcome = await requestReplay(topic, which);
   const { replayed, alreadyReplayed, gone } = outcome;
   return [
-    `Replayed: ${countOf(replayed, 'record')}.`,
-    alreadyReplayed > 0 && `Already replayed: ${countOf(alreadyReplayed, 'record')}.`,
-    gone.length > 0 && `Not found: ${countOf(gone.length, 'record')}.`,
+    `Replayed: ${pluralize(replayed, 'record')}.`,
+    alreadyReplayed > 0 && `Already replayed: ${pluralize(alreadyReplayed, 'record')}.`,
+    gone.length > 0 && `Not found: ${pluralize(gone.length, 'record')}.`,
     skippedText(outcome),
   ]
     .filter(Boolean)
@@ -57,8 +58,8 @@ export async function sendOne(topic: string, letter: Letter): Promise<string> {
 /** `group` is empty for all groups. */
 export async function sendAll(topic: string, group: string): Promise<string> {
   const which = group === '' ? {} : { group };
-  const plan = await askReplay(topic, { ...which, dryRun: true });
-  const targets = plan.targets.map((each) => `${each.topic} (${countOf(each.count, 'record')})`);
+  const plan = await requestReplay(topic, { ...which, dryRun: true });
+  const targets = plan.targets.map((each) => `${each.topic} (${pluralize(each.count, 'record')})`);
   const isAgreed = await confirmAction({
     title: `Replay all dead letters ${group === '' ? '' : `of ${group} `}in ${topic}?`,
     action: 'Replay them',
@@ -90,6 +91,6 @@ export async function purge(topic: string, onlyReplayed: boolean): Promise<strin
     ),
   });
   if (!isAgreed) return '';
-  const { deleted } = await ask<{ deleted: number }>(`${lettersAddress(topic)}/purges`, 'POST', { onlyReplayed });
-  return `Deleted: ${countOf(deleted, 'dead letter')}.`;
+  const { deleted } = await callApi<{ deleted: number }>(`${lettersAddress(topic)}/purges`, 'POST', { onlyReplayed });
+  return `Deleted: ${pluralize(deleted, 'dead letter')}.`;
 }

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../addresses.ts';
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { Loading, Problem } from '../../parts.tsx';
 import type { Message } from '../messages/message.ts';
-import { Headers, Payload } from '../messages/shown.tsx';
+import { Headers, Payload } from '../messages/message-list.tsx';
 
 export interface LetterPosition {
   readonly partition: number;
@@ -51,7 +51,7 @@ export function FailedRecord({ topic, letter }: LetterProps) {
 
 function Contents({ topic, letter: { partition, offset } }: LetterProps) {
   const address = `${lettersAddress(topic)}/record?partition=${partition}&offset=${offset}`;
-  const { value, problem } = useData(() => ask<{ readonly record: Message | null }>(address), [address]);
+  const { value, problem } = useData(() => callApi<{ readonly record: Message | null }>(address), [address]);
   if (value === undefined) return problem === '' ? <Loading /> : <Problem text={problem} />;
   const { record } = value;
   if (record === null)

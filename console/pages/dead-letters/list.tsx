@@ -1,9 +1,9 @@
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { useIsComplete } from '../../page-access.tsx';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { count, countOf } from '../../texts.ts';
+import { count, pluralize } from '../../texts.ts';
 
 interface LetterTopics {
   readonly topics: readonly { readonly topic: string; readonly count: number }[];
@@ -12,7 +12,11 @@ interface LetterTopics {
 
 export function DeadLetterTopicsPage() {
   const isComplete = useIsComplete();
-  const { value, problem } = useData(() => ask<LetterTopics>('/console/api/dead-letters?withDenied=true'), [], 10_000);
+  const { value, problem } = useData(
+    () => callApi<LetterTopics>('/console/api/dead-letters?withDenied=true'),
+    [],
+    10_000,
+  );
   return (
     <>
       <h2>Dead letters</h2>
@@ -29,7 +33,7 @@ export function DeadLetterTopicsPage() {
         />
         {value !== undefined && value.denied.length > 0 && (
           <p class="soft">
-            Hidden: {countOf(value.denied.length, 'topic')} whose configuration you are not authorized to read.
+            Hidden: {pluralize(value.denied.length, 'topic')} whose configuration you are not authorized to read.
           </p>
         )}
       </Card>

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { useDenialsOn } from '../../page-access.tsx';
-import { Card, Done, NameLink, Problem, Time } from '../../parts.tsx';
+import { Card, NameLink, Problem, SuccessMessage, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { purge, sendAll, sendOne } from './actions.tsx';
 import { FailedRecord, type Letter, type LetterPosition, lettersAddress } from './letter.tsx';
@@ -26,7 +26,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const [{ group, from }, setSearch] = useState({ group: '', from: first });
   const query = new URLSearchParams({ group, partition: String(from.partition), offset: String(from.offset) });
   const address = `${lettersAddress(topic)}?${query}`;
-  const { value, problem, reload } = useData(() => ask<Letters>(address), [address]);
+  const { value, problem, reload } = useData(() => callApi<Letters>(address), [address]);
   const [error, run, isBusy] = useAction();
   const [done, setDone] = useState('');
   const denialOnId = useDenialsOn('transactionalId', [replayId], 'Write');
@@ -52,7 +52,7 @@ export function DeadLettersPage({ topic }: { readonly topic: string }) {
     <>
       <h2>{topic}</h2>
       <Problem text={problem || error} />
-      <Done text={done} />
+      <SuccessMessage text={done} />
       <Card title="Dead letters">
         <form class="row" onSubmit={search}>
           <label class="wide">
@@ -98,10 +98,10 @@ function LetterTable({ topic, letters, button, denial }: TableProps) {
           {letter.target}
           {letter.refusal !== null && <span class="soft"> (refused: {letter.refusal})</span>}
         </span>,
-        <Changes denial={denial ?? denialOn(letter.target ?? '')}>
+        <WriteControls denial={denial ?? denialOn(letter.target ?? '')}>
           {letter.refusal === null &&
             button(letter.replayedMs === null ? 'Replay' : 'Replay again', () => sendOne(topic, letter))}
-        </Changes>,
+        </WriteControls>,
       ])}
       empty="No dead letters here."
     />
@@ -110,18 +110,18 @@ function LetterTable({ topic, letters, button, denial }: TableProps) {
 
 function AllLetters({ topic, group, button, denial }: Omit<TableProps, 'letters'> & { readonly group: string }) {
   return (
-    <Changes>
+    <WriteControls>
       <Card title="Bulk actions">
         <div class="row">
-          <Changes denial={denial}>
+          <WriteControls denial={denial}>
             {button(group === '' ? 'Replay all' : 'Replay all for this group', () => sendAll(topic, group), 'main')}
-          </Changes>
-          <Changes needs="Delete">
+          </WriteControls>
+          <WriteControls needs="Delete">
             {button('Delete replayed', () => purge(topic, true))}
             {button('Delete all', () => purge(topic, false), 'danger')}
-          </Changes>
+          </WriteControls>
         </div>
       </Card>
-    </Changes>
+    </WriteControls>
   );
 }

@@ -1,13 +1,13 @@
 import { groupAddress, path } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { Card, Facts, Loading, NameLink, Problem, Tabs, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
-import { count, countOf, countOrUnknown } from '../../texts.ts';
-import { MoveOffsets } from './move-offsets.tsx';
+import { count, countOrUnknown, pluralize } from '../../texts.ts';
 import { type Queue, Queues } from './queues.tsx';
+import { ResetOffsets } from './reset-offsets.tsx';
 import { GroupSettings } from './settings.tsx';
 
 interface Names {
@@ -66,7 +66,7 @@ export function GroupPage({ name, part }: { readonly name: string; readonly part
 }
 
 function GroupOverview({ name }: { readonly name: string }) {
-  const { value, problem, reload } = useData(() => ask<GroupDetails>(groupAddress(name)), [name], 5000);
+  const { value, problem, reload } = useData(() => callApi<GroupDetails>(groupAddress(name)), [name], 5000);
   return (
     <>
       <Problem text={problem} />
@@ -83,19 +83,19 @@ function GroupOverview({ name }: { readonly name: string }) {
               deadLetterTopic={value.deadLetterTopic}
             />
           )}
-          <Changes needs="Read">
-            <MoveOffsets
+          <WriteControls needs="Read">
+            <ResetOffsets
               group={name}
               topics={[...new Set(value.lags.map(({ topic }) => topic))]}
               hasMembers={value.members.length > 0}
               moved={reload}
             />
-          </Changes>
+          </WriteControls>
           <Members group={value} />
           {value.type !== 'share' && <Rebalances group={value} />}
-          <Changes needs="Delete">
+          <WriteControls needs="Delete">
             <DeleteGroup name={name} group={value} />
-          </Changes>
+          </WriteControls>
         </>
       )}
     </>
@@ -179,13 +179,13 @@ function DeleteGroup({ name, group: { lags, members } }: { readonly name: string
         action: 'Delete the group',
         children: (
           <p>
-            Its offsets in {countOf(lags.length, 'partition')} of {countOf(topics.size, 'topic')} will be deleted.
+            Its offsets in {pluralize(lags.length, 'partition')} of {pluralize(topics.size, 'topic')} will be deleted.
             Consumers that rejoin start according to auto.offset.reset.
           </p>
         ),
       });
       if (!isAgreed) return;
-      await ask(groupAddress(name), 'DELETE');
+      await callApi(groupAddress(name), 'DELETE');
       location.hash = '#/groups';
     });
   return (

@@ -1,6 +1,6 @@
 import { path } from '../../addresses.ts';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { useIsComplete } from '../../page-access.tsx';
@@ -33,7 +33,7 @@ const columns: readonly Column<Group>[] = [
 
 export function GroupsPage() {
   const isComplete = useIsComplete();
-  const { value, problem } = useData(() => ask<readonly Group[]>('/console/api/groups'), [], 5000);
+  const { value, problem } = useData(() => callApi<readonly Group[]>('/console/api/groups'), [], 5000);
   return (
     <>
       <h2>Groups</h2>
@@ -46,7 +46,7 @@ export function GroupsPage() {
           empty={isComplete ? 'No groups yet. Consumers with a group.id create them.' : 'No groups are visible.'}
         />
       </Card>
-      <Changes>
+      <WriteControls>
         <Card title="New queue">
           <p class="soft">A group appears above when its first consumer joins. You can configure it before that.</p>
           <form
@@ -62,7 +62,7 @@ export function GroupsPage() {
             </button>
           </form>
         </Card>
-      </Changes>
+      </WriteControls>
     </>
   );
 }

@@ -25,12 +25,14 @@ interface QueuesProps {
   readonly deadLetterTopic: string | null | undefined;
 }
 
-const known = (value: number | null): string => (value === null ? '?' : count(value));
+const countOrUnknown = (value: number | null): string => (value === null ? '?' : count(value));
 
 export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps) {
   const begun = queues.filter(({ startOffset }) => startOffset !== null);
   const total = (name: 'lag' | 'waiting' | 'locked'): string =>
-    known(begun.some((each) => each[name] === null) ? null : begun.reduce((sum, each) => sum + each[name]!, 0));
+    countOrUnknown(
+      begun.some((each) => each[name] === null) ? null : begun.reduce((sum, each) => sum + each[name]!, 0),
+    );
   const problems = [...new Set(queues.flatMap(({ problem }) => problem ?? []))];
   return (
     <>
@@ -60,7 +62,7 @@ export function Queues({ queues, state, members, deadLetterTopic }: QueuesProps)
           rows={queues.map(({ topic, partition, lag, waiting, locked, paused, dying, startOffset, deliveries }) => [
             <NameLink page="topics" name={topic} />,
             partition,
-            ...[lag, waiting, locked, paused, dying].map(known),
+            ...[lag, waiting, locked, paused, dying].map(countOrUnknown),
             startOffset === null ? <span class="soft">not started</span> : count(startOffset),
             deliveries
               .flatMap((records, times) =>

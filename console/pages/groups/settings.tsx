@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import { groupAddress } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
-import { Card, Done, Problem } from '../../parts.tsx';
-import { typedValue } from '../../setting-text.ts';
+import { Card, Problem, SuccessMessage } from '../../parts.tsx';
+import { toConfigUnit } from '../../setting-text.ts';
 import { Table } from '../../table.tsx';
 import { type Config, configsAddress, Settings, Value } from '../settings.tsx';
 
@@ -26,9 +26,9 @@ export function GroupSettings({ name }: { readonly name: string }) {
   const [round, setRound] = useState(0);
   return (
     <>
-      <Changes needs="AlterConfigs">
+      <WriteControls needs="AlterConfigs">
         <QueueForm group={name} saved={() => setRound(round + 1)} />
-      </Changes>
+      </WriteControls>
       <Settings key={round} type="group" name={name} />
     </>
   );
@@ -37,14 +37,17 @@ export function GroupSettings({ name }: { readonly name: string }) {
 /** Empty fields keep their values. */
 function QueueForm({ group, saved }: { readonly group: string; readonly saved: () => void }) {
   // A failure is not shown here, because the settings table below makes the same request and reports it.
-  const { value, reload } = useData(() => ask<readonly Config[]>(configsAddress({ type: 'group', name: group })), []);
+  const { value, reload } = useData(
+    () => callApi<readonly Config[]>(configsAddress({ type: 'group', name: group })),
+    [],
+  );
   const [problem, run, isBusy] = useAction();
   const [done, setDone] = useState('');
   const submit = onSubmit((form) =>
     run(async () => {
       setDone('');
       const entries = Object.keys(fields)
-        .map((key) => [key, typedValue(key, fieldOf(form, key))] as const)
+        .map((key) => [key, toConfigUnit(key, fieldOf(form, key))] as const)
         .filter(([, text]) => text !== '');
       if (entries.length === 0) throw new Error('Fill in at least one field.');
       const configs = Object.fromEntries(entries);
@@ -59,7 +62,7 @@ function QueueForm({ group, saved }: { readonly group: string; readonly saved: (
         </>
       );
       if (!(await confirmAction({ title: `Configure the queue ${group}?`, action: 'Configure it', children }))) return;
-      await ask(groupAddress(group, '/queue'), 'PUT', { configs });
+      await callApi(groupAddress(group, '/queue'), 'PUT', { configs });
       form.reset();
       setDone(`The queue is configured. Share consumers with group.id=${group} use these settings.`);
       reload();
@@ -93,7 +96,7 @@ function QueueForm({ group, saved }: { readonly group: string; readonly saved: (
           Save the queue
         </button>
       </form>
-      {done !== '' && <Done text={done} />}
+      {done !== '' && <SuccessMessage text={done} />}
     </Card>
   );
 }

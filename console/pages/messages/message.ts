@@ -34,7 +34,7 @@ export interface Header {
 
 export function textOf(value: unknown, type: string, indent?: number): string {
   if (type === 'null') return '∅';
-  if (type === 'hex') return inPairs(String(value));
+  if (type === 'hex') return spacedHex(String(value));
   return typeof value === 'string' ? value : writeJson(value, indent);
 }
 
@@ -42,7 +42,7 @@ export function textOf(value: unknown, type: string, indent?: number): string {
 export function headerText(base64: string | null): string {
   if (base64 === null) return '∅';
   const bytes = bytesOf(base64);
-  return printable(bytes) ?? inPairs([...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join(''));
+  return printable(bytes) ?? spacedHex([...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join(''));
 }
 
 /** Describes a binary header, with its numeric value if a Java serializer could have written it. Null for text. */
@@ -74,6 +74,6 @@ export function base64Of(bytes: Uint8Array): string {
 }
 
 /** Shows bytes that are not text: `0a 1b ff`. */
-function inPairs(hex: string): string {
+function spacedHex(hex: string): string {
   return hex.replace(/..(?=.)/g, '$& ');
 }

@@ -1,14 +1,14 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { Changes } from '../../caller.tsx';
+import { WriteControls } from '../../caller.tsx';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { writeJson } from '../../json-text.ts';
-import { Card, LeftOut, Loading, Problem } from '../../parts.tsx';
-import { PlaceValue, placeOf } from '../../place.tsx';
+import { Card, Loading, OmittedNotice, Problem } from '../../parts.tsx';
+import { PositionValue, positionOf } from '../../place.tsx';
 import { count } from '../../texts.ts';
 import type { Message } from './message.ts';
-import { useRecords, type Wanted } from './records.ts';
-import { Shown } from './shown.tsx';
+import { MessageList } from './message-list.tsx';
+import { type SearchQuery, useRecords } from './records.ts';
 import { NewMessage } from './write.tsx';
 
 export function Messages({ topic }: { readonly topic: string }) {
@@ -23,10 +23,10 @@ export function Messages({ topic }: { readonly topic: string }) {
       <Search start={start} isBusy={isBusy} />
       <Problem text={problem || error} />
       <Card>
-        <LeftOut reason="Not shown, because they are offline" names={offline} />
+        <OmittedNotice reason="Not shown, because they are offline" names={offline} />
         {isLive && <p class="soft">Records appear as they are written, before their transactions commit or abort.</p>}
         {shown === undefined && problem === '' && <Loading />}
-        {shown !== undefined && <Shown messages={shown} empty={empty} writeAgain={writeAgain} />}
+        {shown !== undefined && <MessageList messages={shown} empty={empty} writeAgain={writeAgain} />}
         {unfinished !== undefined && (
           <p>
             <button type="button" disabled={isBusy} onClick={goOn}>
@@ -41,14 +41,14 @@ export function Messages({ topic }: { readonly topic: string }) {
           </button>
         )}
       </Card>
-      <Changes needs="Write">
+      <WriteControls needs="Write">
         <NewMessage
           key={draft && `${draft.partition} ${draft.offset}`}
           topic={topic}
           draft={draft}
           written={() => isLive || showLast()}
         />
-      </Changes>
+      </WriteControls>
     </>
   );
 }
@@ -61,11 +61,11 @@ const places = {
   time: 'a time',
 };
 
-function Search({ start, isBusy }: { readonly start: (wanted: Wanted) => void; readonly isBusy: boolean }) {
+function Search({ start, isBusy }: { readonly start: (wanted: SearchQuery) => void; readonly isBusy: boolean }) {
   const [from, setFrom] = useState('last');
   const place = useRef<HTMLFormElement>(null);
   const search = (form: HTMLFormElement): void =>
-    start({ from: placeOf(form), partition: fieldOf(form, 'partition'), filter: fieldOf(form, 'filter') });
+    start({ from: positionOf(form), partition: fieldOf(form, 'partition'), filter: fieldOf(form, 'filter') });
   useEffect(() => search(place.current!), []);
   return (
     <Card>
@@ -80,7 +80,7 @@ function Search({ start, isBusy }: { readonly start: (wanted: Wanted) => void; r
             ))}
           </select>
         </label>
-        <PlaceValue kind={from} />
+        <PositionValue kind={from} />
         <label>
           Partition
           <input name="partition" type="number" min="0" placeholder="all" />
@@ -92,11 +92,11 @@ function Search({ start, isBusy }: { readonly start: (wanted: Wanted) => void; r
         <button type="submit" class="main" disabled={isBusy}>
           Show
         </button>
-        <Changes needs="Write">
+        <WriteControls needs="Write">
           <button type="button" onClick={() => document.querySelector<HTMLElement>('input[name=key]')?.focus()}>
             New record
           </button>
-        </Changes>
+        </WriteControls>
       </form>
     </Card>
   );

@@ -1,11 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { path, served } from '../../addresses.ts';
-import { ask } from '../../api.ts';
+import { path, relativeUrl } from '../../addresses.ts';
+import { callApi } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { readJson } from '../../json-text.ts';
 import type { Message } from './message.ts';
 
-interface Found {
+interface SearchResult {
   readonly records: readonly Message[];
   readonly scanned: number;
   readonly isWhole: boolean;
@@ -16,7 +16,7 @@ interface Found {
 }
 
 /** The search criteria. */
-export interface Wanted {
+export interface SearchQuery {
   /** `last`, `live`, or a position that the server accepts. */
   readonly from: string;
   readonly partition: string;
@@ -34,7 +34,7 @@ export interface Records {
   readonly isLive: boolean;
   /** The number of records that the last search scanned, if it can be resumed. */
   readonly unfinished: number | undefined;
-  readonly start: (wanted: Wanted) => void;
+  readonly start: (wanted: SearchQuery) => void;
   readonly goOn: () => void;
   /** Shows the latest matching records, including any just produced. */
   readonly showLast: () => void;
@@ -44,16 +44,16 @@ export interface Records {
 
 const maxLive = 500;
 
-const newest = (a: Message, b: Message): number => b.timestamp - a.timestamp || b.offset - a.offset;
+const newestFirst = (a: Message, b: Message): number => b.timestamp - a.timestamp || b.offset - a.offset;
 
 /** Reads records of a topic, and follows it live. */
 export function useRecords(topic: string): Records {
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<SearchResult>();
   const [shown, setShown] = useState<readonly Message[]>();
   const [isLive, setLive] = useState(false);
   const [problem, run, isBusy] = useAction();
   const source = useRef<EventSource | undefined>(undefined);
-  const wanted = useRef<Wanted>({ from: 'last', partition: '', filter: '' });
+  const wanted = useRef<SearchQuery>({ from: 'last', partition: '', filter: '' });
   const address = path`/console/api/topics/${topic}/messages`;
   const query = (from: string): URLSearchParams => {
     const { partition, filter } = wanted.current;
@@ -61,8 +61,8 @@ export function useRecords(topic: string): Records {
   };
   const read = (from: string, isMore: boolean, more = '') =>
     run(async () => {
-      const response = await ask<Found>(`${address}?${query(from)}${more}`);
-      const records = from === 'last' ? response.records.toSorted(newest) : response.records;
+      const response = await callApi<SearchResult>(`${address}?${query(from)}${more}`);
+      const records = from === 'last' ? response.records.toSorted(newestFirst) : response.records;
       setFound(response);
       setShown((before = []) => (isMore ? [...before, ...records] : records));
     });
@@ -70,7 +70,7 @@ export function useRecords(topic: string): Records {
     source.current?.close();
     source.current = undefined;
   };
-  const start = (next: Wanted): void => {
+  const start = (next: SearchQuery): void => {
     stop();
     wanted.current = next;
     setLive(next.from === 'live');
@@ -80,7 +80,7 @@ export function useRecords(topic: string): Records {
     }
     setFound(undefined);
     setShown([]);
-    source.current = new EventSource(served(`${path`/topics/${topic}/events`}?${query('latest')}`));
+    source.current = new EventSource(relativeUrl(`${path`/topics/${topic}/events`}?${query('latest')}`));
     source.current.onmessage = ({ data }) =>
       setShown((now = []) => [readJson(data) as Message, ...now].slice(0, maxLive));
   };
@@ -95,7 +95,7 @@ export function useRecords(topic: string): Records {
   };
   const exactly = async ({ partition, offset }: Message): Promise<Message> => {
     const place = new URLSearchParams({ partition: `${partition}`, from: `${offset}`, limit: '1', original: 'true' });
-    const [record] = (await ask<Found>(`${address}?${place}`)).records;
+    const [record] = (await callApi<SearchResult>(`${address}?${place}`)).records;
     if (record?.offset !== offset) throw new Error('The record no longer exists.');
     return record;
   };

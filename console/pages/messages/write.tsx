@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { path } from '../../addresses.ts';
-import { ask, restRoot } from '../../api.ts';
+import { callApi, restRoot } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit, textIn } from '../../forms.ts';
 import { readJson, writeJson } from '../../json-text.ts';
-import { Card, Done, Problem } from '../../parts.tsx';
+import { Card, Problem, SuccessMessage } from '../../parts.tsx';
 import { Rejection } from '../../rejection.ts';
 import { base64Of, type Header, headerText, type Message, textOf } from './message.ts';
 
@@ -23,7 +23,7 @@ type Format = keyof typeof formats;
 const parts = ['key', 'value'] as const;
 type Part = (typeof parts)[number];
 
-interface Written {
+interface ProduceResult {
   /** 200 if the record was written. */
   readonly error_code: number;
   readonly message?: string;
@@ -59,7 +59,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
         edited.includes(part) ? partOf(form, part, draft) : originalOf(draft!, part);
       // An edited key or value carries its own schema ID, so the old header would mislead consumers.
       const outdated = edited.map((part) => `__${part}_schema_id`);
-      const response = await ask<Written>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
+      const response = await callApi<ProduceResult>((await restRoot()) + path`/topics/${topic}/records`, 'POST', {
         ...dataOf('key'),
         ...dataOf('value'),
         headers: headers.filter((each) => !(outdated.includes(each.name) && draft?.headers.includes(each))),
@@ -82,7 +82,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
           />
           <label class="wide">
             Key
-            <input name="key" defaultValue={draft && entered(draft.key, draft.keyType, draft.keySchemaId)} />
+            <input name="key" defaultValue={draft && inputText(draft.key, draft.keyType, draft.keySchemaId)} />
           </label>
           <label>
             Partition
@@ -103,7 +103,10 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
           />
           <label class="wide">
             Value
-            <textarea name="value" defaultValue={draft && entered(draft.value, draft.valueType, draft.valueSchemaId)} />
+            <textarea
+              name="value"
+              defaultValue={draft && inputText(draft.value, draft.valueType, draft.valueSchemaId)}
+            />
           </label>
         </div>
         <HeaderFields headers={headers} setHeaders={setHeaders} />
@@ -114,7 +117,7 @@ export function NewMessage({ topic, draft, written }: NewMessageProps) {
           <button type="button" onClick={() => setHeaders([...headers, { name: '', value: '' }])}>
             Add a header
           </button>
-          <Done text={done} />
+          <SuccessMessage text={done} />
         </div>
       </form>
     </Card>
@@ -215,7 +218,7 @@ function formatOf(type: string, schemaId: number | undefined): Format {
 }
 
 /** The initial text of a draft's field. Values with a schema are shown as JSON, even if they are strings. */
-function entered(value: unknown, type: string, schemaId: number | undefined): string {
+function inputText(value: unknown, type: string, schemaId: number | undefined): string {
   if (type === 'null') return '';
   return schemaId === undefined ? textOf(value, type, 2) : writeJson(value, 2);
 }

@@ -1,5 +1,5 @@
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { Card, NameLink, Problem } from '../../parts.tsx';
 import { type Column, List } from '../../table.tsx';
@@ -19,7 +19,7 @@ const columns: readonly Column<Schema>[] = [
 
 export function SchemasPage() {
   const { value, problem, reload } = useData(
-    () => ask<readonly Schema[]>('/schemas?latestOnly=true&subjectPrefix=:*:'),
+    () => callApi<readonly Schema[]>('/schemas?latestOnly=true&subjectPrefix=:*:'),
     [],
   );
   return (
@@ -29,9 +29,9 @@ export function SchemasPage() {
       <Card>
         <List columns={columns} rows={value} textOf={({ subject }) => subject} empty="No schemas yet." />
       </Card>
-      <Changes needs="Write">
+      <WriteControls needs="Write">
         <Register registered={reload} />
-      </Changes>
+      </WriteControls>
     </>
   );
 }

@@ -1,21 +1,21 @@
 import { useState } from 'preact/hooks';
 import { path, pathName, subjectPath } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { Code } from '../../code.tsx';
 import { useAction, useData } from '../../data.ts';
 import { Card, Loading, Problem } from '../../parts.tsx';
-import { countOf } from '../../texts.ts';
+import { pluralize } from '../../texts.ts';
 import { Register } from './register.tsx';
 import { formatSchema, type Schema } from './schema.ts';
 
 /** All versions of a subject, newest first. */
 export function SchemaPage({ subject }: { readonly subject: string }) {
   const load = async (): Promise<readonly Schema[]> => {
-    const versions = await ask<readonly number[]>(`${subjectPath(subject)}/versions`);
+    const versions = await callApi<readonly number[]>(`${subjectPath(subject)}/versions`);
     return Promise.all(
-      versions.toReversed().map((version) => ask<Schema>(`${subjectPath(subject)}/versions/${version}`)),
+      versions.toReversed().map((version) => callApi<Schema>(`${subjectPath(subject)}/versions/${version}`)),
     );
   };
   const { value, problem, reload } = useData(load, [subject]);
@@ -26,13 +26,13 @@ export function SchemaPage({ subject }: { readonly subject: string }) {
       {value === undefined && problem === '' && <Loading />}
       {value !== undefined && (
         <>
-          <Changes needs="Write">
+          <WriteControls needs="Write">
             <Compatibility subject={subject} />
-          </Changes>
+          </WriteControls>
           <Versions versions={value} deleted={reload} />
-          <Changes needs="Write">
+          <WriteControls needs="Write">
             <Register key={value[0]?.version} subject={subject} schema={value[0]} registered={reload} />
-          </Changes>
+          </WriteControls>
         </>
       )}
     </>
@@ -53,7 +53,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
     run(async () => {
       const children = <p>Records that were written with it can still be read.</p>;
       if (!(await confirmAction({ title, children, action: 'Delete' }))) return;
-      await ask(`${subjectPath(subject)}${route}`, 'DELETE');
+      await callApi(`${subjectPath(subject)}${route}`, 'DELETE');
       if (versions.length === 1 || route === '') location.hash = '#/schemas';
       else deleted();
     });
@@ -69,7 +69,7 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
             ))}
           </select>
         </label>
-        <Changes needs="Write">
+        <WriteControls needs="Write">
           <button
             type="button"
             class="danger"
@@ -82,11 +82,11 @@ function Versions({ versions, deleted }: { readonly versions: readonly Schema[];
             type="button"
             class="danger"
             disabled={isBusy}
-            onClick={() => remove(`Delete ${subject} with ${countOf(versions.length, 'version')}?`, '')}
+            onClick={() => remove(`Delete ${subject} with ${pluralize(versions.length, 'version')}?`, '')}
           >
             Delete the subject
           </button>
-        </Changes>
+        </WriteControls>
       </div>
       {before !== undefined && <p class="soft">Compared with version {before.version}:</p>}
       <Code key={version} before={before && formatSchema(before)} text={formatSchema(shown)} />
@@ -98,10 +98,10 @@ const levels = ['NONE', 'BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_T
 
 function Compatibility({ subject }: { readonly subject: string }) {
   const address = path`/config/${pathName(subject)}`;
-  const load = () => ask<{ compatibilityLevel: string }>(`${address}?defaultToGlobal=true`);
+  const load = () => callApi<{ compatibilityLevel: string }>(`${address}?defaultToGlobal=true`);
   const { value, problem, reload } = useData(load, [subject]);
   const [error, run] = useAction();
-  const change = (level: string) => run(() => ask(address, 'PUT', { compatibility: level }).then(reload));
+  const change = (level: string) => run(() => callApi(address, 'PUT', { compatibility: level }).then(reload));
   return (
     <Card>
       <Problem text={error || problem} />

@@ -1,5 +1,5 @@
 import { subjectPath } from '../../addresses.ts';
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Problem } from '../../parts.tsx';
@@ -16,7 +16,7 @@ export function Register({ subject, schema, registered }: RegisterProps) {
   const submit = onSubmit((form) =>
     run(async () => {
       const body = { schema: fieldOf(form, 'schema'), schemaType: fieldOf(form, 'type') };
-      await ask(`${subjectPath(subject ?? fieldOf(form, 'subject'))}/versions`, 'POST', body);
+      await callApi(`${subjectPath(subject ?? fieldOf(form, 'subject'))}/versions`, 'POST', body);
       if (subject === undefined) form.reset();
       registered();
     }),

@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../addresses.ts';
 import { confirmAction } from '../../agreement.tsx';
-import { ask, restRoot } from '../../api.ts';
+import { callApi, restRoot } from '../../api.ts';
 import { useAction } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
-import { Card, Done, Problem } from '../../parts.tsx';
-import { Place, placeOf } from '../../place.tsx';
+import { Card, Problem, SuccessMessage } from '../../parts.tsx';
+import { PositionFields, positionOf } from '../../place.tsx';
 import { Table } from '../../table.tsx';
-import { count, countOf } from '../../texts.ts';
+import { count, pluralize } from '../../texts.ts';
 import { loadPartitions, recordsIn } from './partitions.tsx';
-import { loadReaders } from './readers.tsx';
+import { loadTopicGroups } from './topic-groups.tsx';
 
-interface Planned {
+interface PlannedDeletion {
   readonly partition: number;
   readonly from: number;
   /** The first offset to keep. */
@@ -26,13 +26,15 @@ export function Deletion({ topic }: { readonly topic: string }) {
   const deleteRecords = onSubmit((form) =>
     run(async () => {
       setDone('');
-      const wanted = new URLSearchParams({ before: placeOf(form) });
+      const wanted = new URLSearchParams({ before: positionOf(form) });
       if (fieldOf(form, 'partition') !== '') wanted.set('partition', fieldOf(form, 'partition'));
-      const plan = (await ask<readonly Planned[]>(`${address}?${wanted}`)).filter(({ from, to }) => to > from);
+      const plan = (await callApi<readonly PlannedDeletion[]>(`${address}?${wanted}`)).filter(
+        ({ from, to }) => to > from,
+      );
       if (plan.length === 0) throw new Error('There are no records before this point.');
       const all = plan.reduce((sum, { from, to }) => sum + to - from, 0);
       const isAgreed = await confirmAction({
-        title: `Delete ${countOf(all, 'record')} of ${topic}?`,
+        title: `Delete ${pluralize(all, 'record')} of ${topic}?`,
         action: 'Delete them',
         children: (
           <Table
@@ -43,13 +45,13 @@ export function Deletion({ topic }: { readonly topic: string }) {
         ),
       });
       if (!isAgreed) return;
-      await ask(address, 'POST', { offsets: plan.map(({ partition, to }) => ({ partition, offset: to })) });
-      setDone(`${countOf(all, 'record')} deleted.`);
+      await callApi(address, 'POST', { offsets: plan.map(({ partition, to }) => ({ partition, offset: to })) });
+      setDone(`${pluralize(all, 'record')} deleted.`);
     }),
   );
   const deleteTopic = () =>
     run(async () => {
-      const [partitions, readers] = await Promise.all([loadPartitions(topic), loadReaders(topic)]);
+      const [partitions, readers] = await Promise.all([loadPartitions(topic), loadTopicGroups(topic)]);
       const isAgreed = await confirmAction({
         title: `Delete ${topic}?`,
         action: 'Delete the topic',
@@ -57,21 +59,21 @@ export function Deletion({ topic }: { readonly topic: string }) {
           <p>
             {partitions.some(({ end }) => end === null) &&
               'Some partitions have no leader, so their records are not counted. '}
-            Its {countOf(recordsIn(partitions), 'record')} in {countOf(partitions.length, 'partition')} will be deleted.{' '}
-            {readers.length > 0 && `Groups that read it: ${readers.map(({ name }) => name).join(', ')}.`}
+            Its {pluralize(recordsIn(partitions), 'record')} in {pluralize(partitions.length, 'partition')} will be
+            deleted. {readers.length > 0 && `Groups that read it: ${readers.map(({ name }) => name).join(', ')}.`}
           </p>
         ),
       });
       if (!isAgreed) return;
-      await ask((await restRoot()) + path`/topics/${topic}`, 'DELETE');
+      await callApi((await restRoot()) + path`/topics/${topic}`, 'DELETE');
       location.hash = '#/topics';
     });
   return (
     <Card title="Delete">
       <Problem text={problem} />
-      <Done text={done} />
+      <SuccessMessage text={done} />
       <form class="row" onSubmit={deleteRecords}>
-        <Place label="Records before" kinds={['latest', 'offset', 'time']} />
+        <PositionFields label="Records before" kinds={['latest', 'offset', 'time']} />
         <label>
           Partition
           <input name="partition" type="number" min="0" placeholder="all" />

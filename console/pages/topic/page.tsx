@@ -1,14 +1,14 @@
 import { path } from '../../addresses.ts';
-import { ask } from '../../api.ts';
-import { Changes, ReadOnly } from '../../caller.tsx';
+import { callApi } from '../../api.ts';
+import { ReadOnly, WriteControls } from '../../caller.tsx';
 import { useData } from '../../data.ts';
 import { Problem, Tabs, Tag } from '../../parts.tsx';
 import { Messages } from '../messages/page.tsx';
 import { Settings } from '../settings.tsx';
 import { Deletion } from './deletion.tsx';
 import { Partitions } from './partitions.tsx';
-import { Readers } from './readers.tsx';
 import { Timeline } from './timeline.tsx';
+import { TopicGroups } from './topic-groups.tsx';
 
 const parts = {
   '': 'Messages',
@@ -25,7 +25,7 @@ export function TopicPage({ name, part }: { readonly name: string; readonly part
   const home = `#${path`/topics/${name}`}`;
   const tabs = Object.entries(parts).map(([to, title]) => [title, to === '' ? home : `${home}/${to}`]);
   const current = Object.hasOwn(parts, part) ? parts[part as keyof typeof parts] : 'Messages';
-  const kind = useData(() => ask<{ isInternal: boolean }>(path`/console/api/topics/${name}/kind`), [name]);
+  const kind = useData(() => callApi<{ isInternal: boolean }>(path`/console/api/topics/${name}/kind`), [name]);
   return (
     <>
       <h2>
@@ -44,12 +44,12 @@ export function TopicPage({ name, part }: { readonly name: string; readonly part
       <ReadOnly isReadOnly={kind.value?.isInternal !== false}>
         {current === 'Messages' && <Messages topic={name} />}
         {current === 'History' && <Timeline topic={name} />}
-        {current === 'Groups' && <Readers topic={name} />}
+        {current === 'Groups' && <TopicGroups topic={name} />}
         {current === 'Partitions' && <Partitions topic={name} />}
         {current === 'Settings' && (
-          <Changes needs="Delete">
+          <WriteControls needs="Delete">
             <Deletion topic={name} />
-          </Changes>
+          </WriteControls>
         )}
       </ReadOnly>
     </>

@@ -1,6 +1,6 @@
 import { path } from '../../addresses.ts';
-import { ask, restRoot } from '../../api.ts';
-import { Changes } from '../../caller.tsx';
+import { callApi, restRoot } from '../../api.ts';
+import { WriteControls } from '../../caller.tsx';
 import { useAction, useData } from '../../data.ts';
 import { fieldOf, onSubmit } from '../../forms.ts';
 import { Card, Facts, Problem } from '../../parts.tsx';
@@ -24,7 +24,7 @@ interface TopicDetails {
   readonly tieredBytes?: number;
 }
 
-const loadTopic = (topic: string) => ask<TopicDetails>(path`/console/api/topics/${topic}`);
+const loadTopic = (topic: string) => callApi<TopicDetails>(path`/console/api/topics/${topic}`);
 export const loadPartitions = async (topic: string) => (await loadTopic(topic)).partitions;
 
 /** Counts offsets, so compacted records and transaction markers are included. */
@@ -48,7 +48,7 @@ export function Partitions({ topic }: { readonly topic: string }) {
   const [error, run, isBusy] = useAction();
   const more = onSubmit((form) =>
     run(async () => {
-      await ask((await restRoot()) + path`/topics/${topic}`, 'PATCH', {
+      await callApi((await restRoot()) + path`/topics/${topic}`, 'PATCH', {
         partitions_count: Number(fieldOf(form, 'count')),
       });
       form.reset();
@@ -73,7 +73,7 @@ export function Partitions({ topic }: { readonly topic: string }) {
           rows={value?.map((each) => rowOf(each))}
           empty=""
         />
-        <Changes needs="Alter">
+        <WriteControls needs="Alter">
           <form class="row" onSubmit={more}>
             <label>
               Total partitions
@@ -86,7 +86,7 @@ export function Partitions({ topic }: { readonly topic: string }) {
               Reassign replicas
             </a>
           </form>
-        </Changes>
+        </WriteControls>
       </Card>
     </>
   );

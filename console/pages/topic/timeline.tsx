@@ -1,8 +1,8 @@
 import { path } from '../../addresses.ts';
-import { ask } from '../../api.ts';
+import { callApi } from '../../api.ts';
 import { Chart } from '../../chart.tsx';
 import { useData } from '../../data.ts';
-import { Card, LeftOut, Loading, Problem, Time } from '../../parts.tsx';
+import { Card, Loading, OmittedNotice, Problem, Time } from '../../parts.tsx';
 import { Table } from '../../table.tsx';
 import { count } from '../../texts.ts';
 
@@ -29,7 +29,7 @@ const maxEvents = 200;
 
 /** The last hours of a topic on one time axis. */
 export function Timeline({ topic }: { readonly topic: string }) {
-  const load = () => ask<TopicTimeline>(path`/console/api/topics/${topic}/history`);
+  const load = () => callApi<TopicTimeline>(path`/console/api/topics/${topic}/history`);
   const { value, problem } = useData(load, [topic], 10_000);
   return (
     <>
@@ -41,12 +41,12 @@ export function Timeline({ topic }: { readonly topic: string }) {
         </Card>
       )}
       {value !== undefined && value.atMs.length >= 2 && <Charts topic={topic} timeline={value} />}
-      <LeftOut reason="Groups that you are not authorized to describe are hidden" names={value?.deniedGroups} />
+      <OmittedNotice reason="Groups that you are not authorized to describe are hidden" names={value?.deniedGroups} />
     </>
   );
 }
 
-const whole = (value: number): string => count(Math.round(value));
+const roundedCount = (value: number): string => count(Math.round(value));
 const highest = (values: Values): number => values.reduce<number>((max, value) => Math.max(max, value ?? 0), 0);
 
 function Charts({ topic, timeline }: { readonly topic: string; readonly timeline: TopicTimeline }) {
@@ -59,14 +59,14 @@ function Charts({ topic, timeline }: { readonly topic: string; readonly timeline
         {...shared}
         title="Records produced per second"
         lines={[{ name: 'records', values: written }]}
-        show={whole}
+        show={roundedCount}
       />
       {furthest.length > 0 && (
         <Chart
           {...shared}
           title={`Consumer lag${groups.length > maxLines ? `, top ${maxLines} groups` : ''}`}
           lines={furthest.map(({ name, behind }) => ({ name, values: behind }))}
-          show={whole}
+          show={roundedCount}
         />
       )}
       <Chart
@@ -75,7 +75,7 @@ function Charts({ topic, timeline }: { readonly topic: string; readonly timeline
         lines={nodes
           .slice(0, maxLines)
           .map(({ node, leads }) => ({ name: node < 0 ? 'no leader' : `node ${node}`, values: leads }))}
-        show={whole}
+        show={roundedCount}
         isStepped
       />
       <Events timeline={timeline} />

@@ -1,6 +1,6 @@
 import { PatternError } from './nodes.ts';
 import { parsePattern } from './parse.ts';
-import { type PatternProgram, programOf } from './program.ts';
+import { compileProgram, type PatternProgram } from './program.ts';
 import { maxEffort, run } from './run.ts';
 
 /** The texts of a match's groups. The first is the whole match; those of groups that did not match are null. */
@@ -20,17 +20,17 @@ export class JavaPattern {
     const parsed = parsePattern(pattern);
     this.groupCount = parsed.groupCount;
     this.groupNames = parsed.groupNames;
-    this.program = programOf(parsed);
+    this.program = compileProgram(parsed);
   }
 
   /** Whether the whole text matches. Throws PatternEffortError. */
   matches(text: string): boolean {
-    return run(this.program, codesOf(text), 0, true, { left: maxEffort }) !== null;
+    return run(this.program, codePointsOf(text), 0, true, { left: maxEffort }) !== null;
   }
 
   /** Replaces each match in the text. Throws PatternEffortError. */
   replaceAll(text: string, replacement: (groups: Groups) => string): string {
-    const codes = codesOf(text);
+    const codes = codePointsOf(text);
     const effort = { left: maxEffort };
     const partOf = (from: number, to: number): string =>
       codes
@@ -59,9 +59,9 @@ export class JavaPattern {
 }
 
 /** Returns why a pattern is invalid, or null if it is valid. */
-export function patternFault(pattern: string): string | null {
+export function patternError(pattern: string): string | null {
   try {
-    programOf(parsePattern(pattern));
+    compileProgram(parsePattern(pattern));
     return null;
   } catch (error) {
     if (error instanceof PatternError) return error.message;
@@ -69,6 +69,6 @@ export function patternFault(pattern: string): string | null {
   }
 }
 
-function codesOf(text: string): number[] {
+function codePointsOf(text: string): number[] {
   return Array.from(text, (letter) => letter.codePointAt(0)!);
 }

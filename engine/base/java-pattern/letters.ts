@@ -96,11 +96,11 @@ function setOf(name: string): string | undefined {
     return /^(?:gc|general_category)$/i.test(key) ? ofCategory(value) : undefined;
   }
   const [, rest] = /^Is(.+)$/.exec(name) ?? [];
-  if (rest === undefined) return own(ofAscii, name) ?? own(ofJava, name) ?? ofCategory(name);
-  return own(binary, rest.toUpperCase()) ?? ofCategory(rest) ?? script(rest);
+  if (rest === undefined) return ownValue(ofAscii, name) ?? ownValue(ofJava, name) ?? ofCategory(name);
+  return ownValue(binary, rest.toUpperCase()) ?? ofCategory(rest) ?? script(rest);
 }
 
-function own(table: Readonly<Record<string, string>>, name: string): string | undefined {
+function ownValue(table: Readonly<Record<string, string>>, name: string): string | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }
 

@@ -2,12 +2,12 @@
 export type CharacterClass = (code: number) => boolean;
 
 /** Whether an anchor, such as `^`, matches at a position. The text is given as code points. */
-export type Edge = (text: readonly number[], at: number) => boolean;
+export type Anchor = (text: readonly number[], at: number) => boolean;
 
 /** A parsed expression. */
 export type PatternNode =
   | { readonly kind: 'letter'; readonly letters: CharacterClass }
-  | { readonly kind: 'edge'; readonly edge: Edge }
+  | { readonly kind: 'edge'; readonly edge: Anchor }
   | { readonly kind: 'sequence'; readonly parts: readonly PatternNode[] }
   | { readonly kind: 'either'; readonly ways: readonly PatternNode[] }
   | {

@@ -17,7 +17,7 @@ export function parseSet(source: Source, depth = 0): CharacterClass {
       source.next();
       if (members.length === 0 || source.sees('&')) throw new PatternError('&& needs a character class on both sides');
       needed.push([]);
-    } else members.push(source.take('[') ? parseSet(source, depth + 1) : member(source));
+    } else members.push(source.take('[') ? parseSet(source, depth + 1) : parseMember(source));
   }
   source.next();
   if (needed.at(-1)!.length === 0) throw new PatternError('&& needs a character class on both sides');
@@ -26,21 +26,21 @@ export function parseSet(source: Source, depth = 0): CharacterClass {
 }
 
 /** A character, a range of characters, or a named class. */
-function member(source: Source): CharacterClass {
+function parseMember(source: Source): CharacterClass {
   const isNamed = source.sees('\\') && /[dhsvwp]/i.test(source.peek(1));
   if (isNamed) {
     source.next();
     return source.escaped();
   }
-  const first = letter(source);
+  const first = parseCharacter(source);
   const end = source.peek(1);
   if (!source.sees('-') || end === '[' || end === ']') return source.one(first);
   source.next();
-  const last = letter(source);
+  const last = parseCharacter(source);
   if (last < first) throw new PatternError('reversed range in a character class');
   return source.range(first, last);
 }
 
-function letter(source: Source): number {
+function parseCharacter(source: Source): number {
   return source.take('\\') ? source.escapedCode() : source.next();
 }

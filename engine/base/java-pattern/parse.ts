@@ -1,7 +1,7 @@
 /** Parses Java regular expressions (java.util.regex.Pattern). */
 
 import { shorthands } from './letters.ts';
-import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
+import { type Anchor, type CharacterClass, PatternError, type PatternNode } from './nodes.ts';
 import { parseSet } from './parse-set.ts';
 import { type Flags, Source } from './source.ts';
 
@@ -22,27 +22,27 @@ const maxDepth = 200;
 
 const lineEnds: ReadonlySet<number> = new Set([0x0a, 0x0d, 0x85, 0x2028, 0x2029]);
 const [lineFeed, carriageReturn] = [0x0a, 0x0d];
-const isAtEnd: Edge = (text, at) => at === text.length;
+const isAtEnd: Anchor = (text, at) => at === text.length;
 /** CRLF is a single line terminator. */
-const isInLineEnd: Edge = (text, at) => text[at - 1] === carriageReturn && text[at] === lineFeed;
-const isLineEnd: Edge = (text, at) => lineEnds.has(text[at]!) && !isInLineEnd(text, at);
-const isLastLineEnd: Edge = (text, at) =>
+const isInLineEnd: Anchor = (text, at) => text[at - 1] === carriageReturn && text[at] === lineFeed;
+const isLineEnd: Anchor = (text, at) => lineEnds.has(text[at]!) && !isInLineEnd(text, at);
+const isLastLineEnd: Anchor = (text, at) =>
   isLineEnd(text, at) && at + (isInLineEnd(text, at + 1) ? 2 : 1) === text.length;
-const isNearEnd: Edge = (text, at) => isAtEnd(text, at) || isLastLineEnd(text, at);
+const isAtEndOrFinalNewline: Anchor = (text, at) => isAtEnd(text, at) || isLastLineEnd(text, at);
 /** In Java, no line starts at the end of the text. */
-const isLineStart: Edge = (text, at) =>
+const isLineStart: Anchor = (text, at) =>
   at < text.length && (at === 0 || (lineEnds.has(text[at - 1]!) && !isInLineEnd(text, at)));
-const isWordEdge: Edge = (text, at) => isWord(text[at - 1]) !== isWord(text[at]);
+const isWordBoundary: Anchor = (text, at) => isWord(text[at - 1]) !== isWord(text[at]);
 
 function isWord(code: number | undefined): boolean {
   return code !== undefined && shorthands.w!(code);
 }
 
-const edges: Readonly<Record<string, Edge>> = {
+const edges: Readonly<Record<string, Anchor>> = {
   A: (_text, at) => at === 0,
-  B: (text, at) => !isWordEdge(text, at),
-  Z: isNearEnd,
-  b: isWordEdge,
+  B: (text, at) => !isWordBoundary(text, at),
+  Z: isAtEndOrFinalNewline,
+  b: isWordBoundary,
   z: isAtEnd,
 };
 
@@ -57,12 +57,12 @@ class Parser {
   }
 
   whole(): PatternNode {
-    const node = this.either();
+    const node = this.alternation();
     if (!this.source.isAtEnd) throw new PatternError('unmatched closing parenthesis');
     return node;
   }
 
-  private either(): PatternNode {
+  private alternation(): PatternNode {
     if (++this.depth > maxDepth) throw new PatternError(`groups are nested more than ${maxDepth} deep`);
     const ways = [this.sequence()];
     while (this.source.take('|')) ways.push(this.sequence());
@@ -73,14 +73,14 @@ class Parser {
   private sequence(): PatternNode {
     const parts: PatternNode[] = [];
     while (!this.source.isAtEnd && !this.source.sees('|') && !this.source.sees(')')) {
-      const part = this.part();
+      const part = this.atom();
       if (part !== null) parts.push(this.repeated(part));
     }
     return parts.length === 1 ? parts[0]! : { kind: 'sequence', parts };
   }
 
   /** Returns null for a group that only sets flags. */
-  private part(): PatternNode | null {
+  private atom(): PatternNode | null {
     const { source } = this;
     const { flags } = source;
     if (source.take('(')) return this.group();
@@ -90,7 +90,7 @@ class Parser {
     if (source.take('$')) {
       return {
         kind: 'edge',
-        edge: flags.multiline ? (text, at) => isAtEnd(text, at) || isLineEnd(text, at) : isNearEnd,
+        edge: flags.multiline ? (text, at) => isAtEnd(text, at) || isLineEnd(text, at) : isAtEndOrFinalNewline,
       };
     }
     const repetition = ['*', '+', '?', '{'].find((sign) => source.sees(sign));
@@ -115,9 +115,9 @@ class Parser {
       const name = source.take('<') ? source.until('>') : '';
       const group = this.groupNames.get(name);
       if (group === undefined) throw new PatternError(`\\k refers to an undefined group: ${name}`);
-      return this.again(group);
+      return this.backreference(group);
     }
-    if (sign >= '1' && sign <= '9') return this.again(this.groupNumber());
+    if (sign >= '1' && sign <= '9') return this.backreference(this.groupNumber());
     return { kind: 'letter', letters: source.escaped() };
   }
 
@@ -132,7 +132,7 @@ class Parser {
     return group;
   }
 
-  private again(group: number): PatternNode {
+  private backreference(group: number): PatternNode {
     const { fold } = this.source;
     return { kind: 'again', group, isSame: (left, right) => left === right || fold(left) === fold(right) };
   }
@@ -140,7 +140,7 @@ class Parser {
   private group(): PatternNode | null {
     const { source } = this;
     const { flags } = source;
-    const node = source.take('?') ? this.special() : this.capturing();
+    const node = source.take('?') ? this.specialGroup() : this.capturing();
     if (node === null) return null;
     // Flags hold until the end of the group that sets them.
     source.flags = flags;
@@ -153,12 +153,12 @@ class Parser {
   }
 
   private body(): PatternNode {
-    const body = this.either();
+    const body = this.alternation();
     if (!this.source.take(')')) throw new PatternError('unclosed group');
     return body;
   }
 
-  private special(): PatternNode | null {
+  private specialGroup(): PatternNode | null {
     const { source } = this;
     if (source.take(':')) return this.body();
     if (source.take('>')) return { kind: 'atomic', body: this.body() };
@@ -197,7 +197,7 @@ class Parser {
 
   private repeated(part: PatternNode): PatternNode {
     const { source } = this;
-    const times = this.times();
+    const times = this.quantifier();
     if (times === null) return part;
     const [min, max] = times;
     const isLazy = source.take('?');
@@ -205,7 +205,7 @@ class Parser {
     return !isLazy && source.take('+') ? { kind: 'atomic', body: node } : node;
   }
 
-  private times(): readonly [min: number, max: number] | null {
+  private quantifier(): readonly [min: number, max: number] | null {
     const { source } = this;
     if (source.take('*')) return [0, Number.POSITIVE_INFINITY];
     if (source.take('+')) return [1, Number.POSITIVE_INFINITY];
@@ -220,7 +220,7 @@ class Parser {
   }
 }
 
-const only =
+const singleCharacter =
   (code: number): CharacterClass =>
   (other) =>
     other === code;
@@ -231,8 +231,8 @@ const lineBreak: PatternNode = {
     {
       kind: 'sequence',
       parts: [
-        { kind: 'letter', letters: only(carriageReturn) },
-        { kind: 'letter', letters: only(lineFeed) },
+        { kind: 'letter', letters: singleCharacter(carriageReturn) },
+        { kind: 'letter', letters: singleCharacter(lineFeed) },
       ],
     },
     { kind: 'letter', letters: shorthands.v! },

@@ -1,11 +1,11 @@
 /** Compiles a parsed expression into the instructions that `run` executes. */
-import { type CharacterClass, type Edge, PatternError, type PatternNode } from './nodes.ts';
+import { type Anchor, type CharacterClass, PatternError, type PatternNode } from './nodes.ts';
 import type { ParsedPattern } from './parse.ts';
 
 /** Slots are numeric registers, which backtracking restores. */
 export type PatternStep =
   | { readonly op: 'letter'; readonly letters: CharacterClass }
-  | { readonly op: 'edge'; readonly edge: Edge }
+  | { readonly op: 'edge'; readonly edge: Anchor }
   | { readonly op: 'again'; readonly group: number; readonly isSame: (left: number, right: number) => boolean }
   | { readonly op: 'jump'; readonly to: number }
   /** Continues at `first`, and backtracks to `second` on failure. */
@@ -40,7 +40,7 @@ export interface PatternProgram {
 /** Counted repetitions such as `{1,1000}` are unrolled. */
 const maxSteps = 50_000;
 
-export function programOf({ node, groupCount }: ParsedPattern): PatternProgram {
+export function compileProgram({ node, groupCount }: ParsedPattern): PatternProgram {
   const writer = new Writer(groupCount);
   writer.write(node);
   writer.steps.push({ op: 'end' });
@@ -61,13 +61,13 @@ class Writer {
     if (this.steps.length > maxSteps) throw new PatternError('it is too long when its repetitions are expanded');
     if (node.kind === 'letter') this.steps.push({ op: 'letter', letters: node.letters });
     else if (node.kind === 'edge') this.steps.push({ op: 'edge', edge: node.edge });
-    else if (node.kind === 'again') this.again(node);
+    else if (node.kind === 'again') this.backreference(node);
     else if (node.kind === 'sequence') for (const part of node.parts) this.write(part);
-    else if (node.kind === 'either') this.either(node.ways);
+    else if (node.kind === 'either') this.alternation(node.ways);
     else if (node.kind === 'repeat') this.repeat(node);
     else if (node.kind === 'group') this.group(node);
     else if (node.kind === 'atomic') this.atomic(node.body);
-    else this.look(node);
+    else this.lookaround(node);
   }
 
   private slot(): number {
@@ -75,12 +75,12 @@ class Writer {
   }
 
   /** A backreference to a nonexistent group never matches. */
-  private again({ group, isSame }: Extract<PatternNode, { kind: 'again' }>): void {
-    const isGroup = group <= this.groupCount;
-    this.steps.push(isGroup ? { op: 'again', group, isSame } : { op: 'edge', edge: () => false });
+  private backreference({ group, isSame }: Extract<PatternNode, { kind: 'again' }>): void {
+    const matchesGroup = group <= this.groupCount;
+    this.steps.push(matchesGroup ? { op: 'again', group, isSame } : { op: 'edge', edge: () => false });
   }
 
-  private either(ways: readonly PatternNode[]): void {
+  private alternation(ways: readonly PatternNode[]): void {
     const exits: number[] = [];
     for (const [index, way] of ways.entries()) {
       const choice = this.reserve();
@@ -131,7 +131,7 @@ class Writer {
     this.steps.push({ op: 'settle', slot });
   }
 
-  private look({ body, isBehind, isNegative }: Extract<PatternNode, { kind: 'look' }>): void {
+  private lookaround({ body, isBehind, isNegative }: Extract<PatternNode, { kind: 'look' }>): void {
     const [choices, here] = [this.slot(), this.slot()];
     this.steps.push({ op: 'countChoices', slot: choices }, { op: 'keep', slot: here });
     const isAbsent = isNegative ? this.reserve() : null;

@@ -8,7 +8,7 @@ export class PatternEffortError extends Error {}
 export const maxEffort = 200_000;
 
 /** What is left of `maxEffort`. */
-export interface Effort {
+export interface StepBudget {
   left: number;
 }
 
@@ -21,9 +21,9 @@ export function run(
   text: readonly number[],
   start: number,
   isWhole: boolean,
-  effort: Effort,
+  effort: StepBudget,
 ): number[] | null {
-  const trial = new Trial(program, text, start);
+  const trial = new MatchAttempt(program, text, start);
   const { steps, groupCount } = program;
   for (let step = steps[trial.next++]!; ; step = steps[trial.next++]!) {
     if (--effort.left < 0) throw new PatternEffortError('the pattern takes too many steps for this text');
@@ -35,7 +35,7 @@ export function run(
 }
 
 /** The matcher's state: its positions in the program and the text, and its remaining choice points. */
-class Trial {
+class MatchAttempt {
   next = 0;
   at: number;
   readonly slots: number[];
@@ -63,7 +63,7 @@ class Trial {
       case 'edge':
         return step.edge(text, at);
       case 'again':
-        return this.matchAgain(step.group, step.isSame);
+        return this.matchBackreference(step.group, step.isSame);
       case 'jump':
         this.next = step.to;
         return true;
@@ -144,7 +144,7 @@ class Trial {
     }
   }
 
-  private matchAgain(group: number, isSame: (left: number, right: number) => boolean): boolean {
+  private matchBackreference(group: number, isSame: (left: number, right: number) => boolean): boolean {
     const { slots, text, at } = this;
     const [from, to] = [slots[2 * group]!, slots[2 * group + 1]!];
     if (from < 0 || at + to - from > text.length) return false;

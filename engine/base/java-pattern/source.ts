@@ -151,15 +151,15 @@ function isAsciiLetter(code: number): boolean {
 }
 
 function upper(code: number): number {
-  return sole(String.fromCodePoint(code).toUpperCase(), code);
+  return singleCodePointOr(String.fromCodePoint(code).toUpperCase(), code);
 }
 
 function lower(code: number): number {
-  return sole(String.fromCodePoint(code).toLowerCase(), code);
+  return singleCodePointOr(String.fromCodePoint(code).toLowerCase(), code);
 }
 
 /** Applies a case mapping only if it yields a single code point. */
-function sole(text: string, code: number): number {
+function singleCodePointOr(text: string, code: number): number {
   const found = text.codePointAt(0)!;
   return text.length === (found > 0xffff ? 2 : 1) ? found : code;
 }

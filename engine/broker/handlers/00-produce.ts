@@ -1,4 +1,4 @@
-import { added, nothingAdded } from '../../base/added.ts';
+import { appended, emptyList } from '../../base/appended.ts';
 import type { TopicRow } from '../../base/brands.ts';
 import { compressionCodec } from '../../base/codec.ts';
 import type { ProduceDetail } from '../../base/produce-entry.ts';
@@ -91,7 +91,7 @@ export function produceHandler(api: ApiRow, { services }: ListenerContext<Broker
       const { exchange, version } = request;
       view.open(exchange.bytes, request.bodyStart, exchange.end, version);
       const produce = new ServedProduce(request, services, view.acks, view.timeoutMs);
-      produce.plan(!hasForeignTransaction(request));
+      produce.plan(!hasUnauthorizedTransaction(request));
       if (produce.isInTransaction) {
         produce.verifyTransaction(admissions);
         return true;
@@ -108,15 +108,15 @@ class ServedProduce extends ProduceCall {
   private readonly request: Request;
   private readonly requestBytes: number;
   private readonly services: BrokerServices;
-  private topics: ListedTopic[] = nothingAdded();
-  private results: PartitionResult[] = nothingAdded();
+  private topics: ListedTopic[] = emptyList();
+  private results: PartitionResult[] = emptyList();
   /** The results for partitions that this node leads, by entry. */
-  private routed: PartitionResult[] = nothingAdded();
+  private routed: PartitionResult[] = emptyList();
   /** The buffer with the topic names: the request itself, or a copy once the request's memory is released. */
   private names: Uint8Array;
   private hints: LeaderHints | undefined;
   /** Transactional batches. They become entries once their partitions are verified to be in the transaction. */
-  private transactional: TransactionalBatch[] = nothingAdded();
+  private transactional: TransactionalBatch[] = emptyList();
 
   constructor(request: Request, services: BrokerServices, acks: number, timeoutMs: number) {
     const { bytes, chunk } = request.exchange;
@@ -139,14 +139,14 @@ class ServedProduce extends ProduceCall {
     while (view.nextTopic()) {
       const { topicNameBytes: nameBytes, topicPartitionCount: partitionCount } = view;
       const nameStart = byId ? view.topicIdStart : view.topicNameStart;
-      this.topics = added(this.topics, { nameStart, nameBytes, partitionCount });
+      this.topics = appended(this.topics, { nameStart, nameBytes, partitionCount });
       const topicRow = byId
         ? topics.findById(this.bytes, nameStart)
         : topics.findByName(this.bytes, nameStart, nameBytes);
       const code = mayUseId ? this.errorOf(topicRow, byId, access) : errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
       while (view.nextPartition()) {
         if (code === 0) this.planPartition(topicRow, byId);
-        else this.results = added(this.results, new PartitionResult(view.partition, code));
+        else this.results = appended(this.results, new PartitionResult(view.partition, code));
       }
     }
   }
@@ -163,7 +163,7 @@ class ServedProduce extends ProduceCall {
     const { request, services } = this;
     const { topics, partitions } = services;
     const result = new PartitionResult(view.partition);
-    this.results = added(this.results, result);
+    this.results = appended(this.results, result);
     result.errorCode = check(this.bytes, request.version);
     if (result.errorCode !== 0) return;
     const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, view.partition);
@@ -186,17 +186,17 @@ class ServedProduce extends ProduceCall {
       const from = view.recordsStart;
       const injected = request.exchange.injectedError?.(topics.nameOf(topicRow), view.partition) ?? 0;
       if (injected !== 0) {
-        this.enter(result, shard, from, length);
+        this.addEntry(result, shard, from, length);
         this.verified(result.entry, 0, 0, injected);
       } else if (length >= batchHeaderBytes && batchIsTransactional(this.bytes, from)) {
-        this.transactional = added(this.transactional, { result, shard, from, length });
-      } else this.enter(result, shard, from, length);
+        this.transactional = appended(this.transactional, { result, shard, from, length });
+      } else this.addEntry(result, shard, from, length);
     }
   }
 
-  private enter(result: PartitionResult, shard: number, from: number, length: number): void {
+  private addEntry(result: PartitionResult, shard: number, from: number, length: number): void {
     result.entry = this.add(shard, result.row, result.topicGeneration, from, length);
-    this.routed = added(this.routed, result);
+    this.routed = appended(this.routed, result);
     const { trafficSample } = this.services;
     if (trafficSample.isRecording) trafficSample.note(this.request.peer.id, result.row, length);
   }
@@ -220,7 +220,7 @@ class ServedProduce extends ProduceCall {
     const admittedAtMs = admissions.find(participant, results, services.sharedMs());
     if (admittedAtMs !== undefined) {
       const codes = results.map(() => errorCode.NONE);
-      this.enterVerified(participant, codes, admittedAtMs);
+      this.addVerifiedEntries(participant, codes, admittedAtMs);
       return;
     }
     const partitions = results.map(({ topicRow, partition }) => {
@@ -229,12 +229,16 @@ class ServedProduce extends ProduceCall {
     admissions.asked(participant);
     verifyTransaction(services, request, participant, partitions, (codes, verifiedAtMs) => {
       admissions.onResponse(participant, results, codes, verifiedAtMs);
-      this.enterVerified(participant, codes, verifiedAtMs);
+      this.addVerifiedEntries(participant, codes, verifiedAtMs);
     });
   }
 
   /** `codes`: the coordinator's error code for each batch of the transaction. */
-  private enterVerified(participant: TransactionParticipant, codes: readonly number[], verifiedAtMs: number): void {
+  private addVerifiedEntries(
+    participant: TransactionParticipant,
+    codes: readonly number[],
+    verifiedAtMs: number,
+  ): void {
     const { request, services, bytes, transactional } = this;
     const { producerId, epoch, adds } = participant;
     const knowsAbortable = request.version >= abortableSince;
@@ -248,7 +252,7 @@ class ServedProduce extends ProduceCall {
         result.errorCode = code;
         continue;
       }
-      this.enter(result, shard, from, length);
+      this.addEntry(result, shard, from, length);
       this.verified(result.entry, verifiedAtMs, transactionVersion, code);
     }
     const start = (): void => {
@@ -294,7 +298,7 @@ class ServedProduce extends ProduceCall {
   respond(): void {
     const { request, services, results, acks } = this;
     const { exchange } = request;
-    for (const result of results) count(services, result);
+    for (const result of results) recordMetrics(services, result);
     services.monitoring?.traffic?.countProduce(request, results, this.words);
     const throttleMs = throttle(services.quotas, request, 'producer_byte_rate', this.requestBytes);
     if (acks === 0) {
@@ -351,7 +355,7 @@ function check(bytes: Uint8Array, version: number): number {
  * Whether the request has transactional batches for an id that its sender may not use. An id in a request without
  * transactional batches does not matter.
  */
-function hasForeignTransaction({ access, exchange, bodyStart, version }: Request): boolean {
+function hasUnauthorizedTransaction({ access, exchange, bodyStart, version }: Request): boolean {
   const { bytes, end } = exchange;
   if (access.isFree || view.transactionalIdBytes < 0) return false;
   if (access.allows('Write', 'TransactionalId', transactionalIdOf(bytes))) return false;
@@ -389,7 +393,7 @@ const withoutLogStart: ReadonlySet<number> = new Set([
   errorCode.KAFKA_STORAGE_ERROR,
 ]);
 
-function count(
+function recordMetrics(
   { metrics }: BrokerServices,
   { entry, topicRow, topicGeneration, errorCode: code }: PartitionResult,
 ): void {

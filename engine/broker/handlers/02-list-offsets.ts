@@ -78,7 +78,7 @@ function* lookupsOf(
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
-  for (const [name, requested] of withoutRepetition(request)) {
+  for (const [name, requested] of deduplicate(request)) {
     const partitions: PartitionResult[] = [];
     topics.push({ name, partitions });
     let topicRow = services.topics.findByNameString(name);
@@ -112,7 +112,7 @@ function* lookupsOf(
 }
 
 /** The requested partitions by topic, each once; null for one that was named more than once. */
-function withoutRepetition(request: ListOffsetsRequest): Map<string, Map<number, ListOffsetsPartition | null>> {
+function deduplicate(request: ListOffsetsRequest): Map<string, Map<number, ListOffsetsPartition | null>> {
   const topics = new Map<string, Map<number, ListOffsetsPartition | null>>();
   for (const { name, partitions } of request.topics) {
     if (partitions.length === 0) continue;

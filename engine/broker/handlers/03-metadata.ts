@@ -1,7 +1,7 @@
 import { type TopicRow, zeroUuid } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
 import { mirrorStateTopic } from '../../base/mirror.ts';
-import { internalTopics, isBrokersTopic } from '../../metadata/image/states.ts';
+import { internalTopics, isSystemTopic } from '../../metadata/image/states.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { MetadataRequest } from '../../protocol/generated/metadata-request.js';
@@ -10,7 +10,7 @@ import type { ListsInParts } from '../../protocol/message-in-parts.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../../security/access.ts';
 import { clusterName } from '../../security/acl-codes.ts';
-import { divide } from '../../security/checks/check.ts';
+import { splitByAccess } from '../../security/checks/check.ts';
 import { clusterBits, operationBits } from '../authorized-operations.ts';
 import { DescriptionCache } from '../description-cache.ts';
 import { endpointOf } from '../endpoint-of.ts';
@@ -39,7 +39,7 @@ export const handleMetadata: HandlerOf<'Metadata'> = (request, context, services
     respond({ topics: (request.topics ?? []).map((topic) => refused(topic.name, topic.topicId, context.version)) });
     return;
   }
-  services.lostClients?.askedForTopics(namedRows(request, services), context, services);
+  services.lostClients?.onTopicsRequested(namedRows(request, services), context, services);
   const missing = missingNames(request, context, services);
   const mayCreate = request.allowAutoTopicCreation && services.config().values.boolean('auto.create.topics.enable');
   if (missing.length === 0 || !mayCreate) {
@@ -59,7 +59,7 @@ function splitByCreatePermission(
   { access }: Request,
 ): { readonly allowed: readonly string[]; readonly refused: ReadonlyMap<string, number> } {
   if (access.allows('Create', 'Cluster', clusterName, 'ifAllowed')) return { allowed: names, refused: new Map() };
-  const { allowed, refused } = divide(names, (name) => access.allows('Create', 'Topic', name));
+  const { allowed, refused } = splitByAccess(names, (name) => access.allows('Create', 'Topic', name));
   return { allowed, refused: new Map(refused.map((name) => [name, errorCode.TOPIC_AUTHORIZATION_FAILED])) };
 }
 
@@ -75,7 +75,7 @@ function refused(name: string | null, topicId: string, version: number): Init<Me
   return version >= idsInResponsesSince ? { ...topic, topicId } : topic;
 }
 
-function asksForAll(request: MetadataRequest, version: number): boolean {
+function isAllTopics(request: MetadataRequest, version: number): boolean {
   return request.topics === null || (version === noneAsksForAll && request.topics.length === 0);
 }
 
@@ -97,7 +97,7 @@ function* namedRows({ topics }: MetadataRequest, services: BrokerServices): Gene
 }
 
 function missingNames(request: MetadataRequest, context: Request, services: BrokerServices): string[] {
-  if (asksForAll(request, context.version)) return [];
+  if (isAllTopics(request, context.version)) return [];
   return [...namesIn(request)].filter(
     (name) =>
       // The check is repeated, and audited, when the response is built.
@@ -106,7 +106,7 @@ function missingNames(request: MetadataRequest, context: Request, services: Brok
       topicNameProblem(name) === null &&
       // Internal topics need their own settings. With the default retention, tiered segments would be forgotten after a
       // week.
-      !isBrokersTopic(name),
+      !isSystemTopic(name),
   );
 }
 
@@ -150,7 +150,7 @@ function* describeTopics(
   errors: ReadonlyMap<string, number>,
   describer: TopicDescriber,
 ): Generator<Topic[], Topic[], undefined> {
-  if (asksForAll(request, version)) {
+  if (isAllTopics(request, version)) {
     for (let row = 0; row < topics.rowCount; row++) {
       if (describer.isFull) yield describer.take();
       if (!topics.isLive(row)) continue;
@@ -178,14 +178,14 @@ function* describeTopics(
     const row = topics.findByNameString(name);
     if (row >= 0) describer.add(row);
     else {
-      const code = errors.get(name) ?? missingCode(name);
+      const code = errors.get(name) ?? missingTopicError(name);
       describer.addMissingNamed(name, code);
     }
   }
   return describer.take();
 }
 
-function missingCode(name: string): number {
+function missingTopicError(name: string): number {
   return topicNameProblem(name) === null ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.INVALID_TOPIC_EXCEPTION;
 }
 
@@ -194,11 +194,11 @@ class TopicDescriber {
   private readonly services: BrokerServices;
   private readonly lists: ListsInParts;
   private readonly withOperations: boolean;
-  private readonly leavesOutOffline: boolean;
+  private readonly omitsOffline: boolean;
   private readonly access: Access;
   private readonly listener: string;
   private readonly cache: DescriptionCache;
-  private readonly reach: () => Reachability;
+  private readonly getReachability: () => Reachability;
   /** Cached for the current part only. */
   private reachability: Reachability | undefined;
   private described: Topic[] = [];
@@ -215,8 +215,8 @@ class TopicDescriber {
     this.access = context.access;
     this.listener = identity.listenerName;
     this.cache = DescriptionCache.of(services);
-    this.leavesOutOffline = version === offlineLeftOut;
-    this.reach = () => new Reachability(cluster, identity.listenerName, unreachable);
+    this.omitsOffline = version === offlineLeftOut;
+    this.getReachability = () => new Reachability(cluster, identity.listenerName, unreachable);
   }
 
   get isFull(): boolean {
@@ -237,16 +237,18 @@ class TopicDescriber {
   }
 
   addMissingNamed(name: string, code: number): void {
-    this.addMissing(this.withBits({ errorCode: code, name, isInternal: internalTopics.has(name) }, name));
+    this.addMissing(
+      this.withAuthorizedOperations({ errorCode: code, name, isInternal: internalTopics.has(name) }, name),
+    );
   }
 
-  private withBits(topic: Topic, name: string): Topic {
+  private withAuthorizedOperations(topic: Topic, name: string): Topic {
     if (!this.withOperations) return topic;
     return { ...topic, topicAuthorizedOperations: operationBits(this.access, 'Topic', name) };
   }
 
   add(row: TopicRow): void {
-    this.reachability ??= this.reach();
+    this.reachability ??= this.getReachability();
     const { services, reachability } = this;
     const { topics } = services;
     const count = topics.partitionCountOf(row);
@@ -263,17 +265,17 @@ class TopicDescriber {
           ? this.allPartitions(row, count, reachability)
           : this.lists.of(this.partitionsInParts(row, count)),
     };
-    this.described.push(this.withBits(topic, name));
+    this.described.push(this.withAuthorizedOperations(topic, name));
   }
 
   private allPartitions(row: TopicRow, count: number, reachability: Reachability): PartitionDescription[] {
-    if (this.leavesOutOffline) return this.partitions(row, 0, count, reachability);
+    if (this.omitsOffline) return this.partitions(row, 0, count, reachability);
     return this.cache.partitions(row, count, this.listener, reachability);
   }
 
   private partitions(row: TopicRow, first: number, end: number, reachability: Reachability): PartitionDescription[] {
     const described = describePartitions(row, first, end, reachability, this.services);
-    return this.leavesOutOffline ? described.map((one) => withoutOffline(one, reachability)) : described;
+    return this.omitsOffline ? described.map((one) => withoutOffline(one, reachability)) : described;
   }
 
   /** Stops early if the topic is deleted between parts. */
@@ -286,7 +288,7 @@ class TopicDescriber {
     const generation = topics.generationOf(row);
     for (let first = 0; topics.generationOf(row) === generation; first += limits.describedAtOnce) {
       const end = Math.min(first + limits.describedAtOnce, count);
-      const part = this.partitions(row, first, end, this.reach());
+      const part = this.partitions(row, first, end, this.getReachability());
       if (end === count) return part;
       yield part;
     }

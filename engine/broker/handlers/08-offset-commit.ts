@@ -25,7 +25,7 @@ import type { BrokerServices } from '../services.ts';
 const topicIdsSince = 10;
 
 /** A topic of the request, with the offsets to commit and the results to return. */
-interface Wanted {
+interface ResolvedTopic {
   readonly asked: OffsetCommitRequestTopic;
   readonly name: string;
   readonly topicId: TopicId;
@@ -63,12 +63,18 @@ export function commitOffsets(
   });
 }
 
-function lookUp(asked: OffsetCommitRequestTopic, version: number, services: BrokerServices): Wanted {
+function lookUp(asked: OffsetCommitRequestTopic, version: number, services: BrokerServices): ResolvedTopic {
   const { topics } = services;
   const byId = version >= topicIdsSince;
   const row: TopicRow = byId ? topics.findByIdUuid(asked.topicId) : topics.findByNameString(asked.name);
   const name = row < 0 ? asked.name : topics.nameOf(row);
-  const wanted: Wanted = { asked, name, topicId: row < 0 ? zeroUuid : topics.idOf(row), known: [], responded: [] };
+  const wanted: ResolvedTopic = {
+    asked,
+    name,
+    topicId: row < 0 ? zeroUuid : topics.idOf(row),
+    known: [],
+    responded: [],
+  };
   const missing = byId && row < 0 ? errorCode.UNKNOWN_TOPIC_ID : errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   for (const partition of asked.partitions) {
     const { partitionIndex } = partition;
@@ -79,7 +85,7 @@ function lookUp(asked: OffsetCommitRequestTopic, version: number, services: Brok
 }
 
 function codesOf(
-  { known }: Wanted,
+  { known }: ResolvedTopic,
   code: number,
   reply: GroupReplies['offsetCommit'] | null,
   index: number,
@@ -88,7 +94,7 @@ function codesOf(
   return known.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code }));
 }
 
-function responseOf({ asked, responded }: Wanted, version: number): Init<OffsetCommitResponseTopic> {
+function responseOf({ asked, responded }: ResolvedTopic, version: number): Init<OffsetCommitResponseTopic> {
   const { name, topicId } = asked;
   return version >= topicIdsSince ? { topicId, partitions: responded } : { name, partitions: responded };
 }

@@ -31,7 +31,7 @@ export const handleOffsetFetch: HandlerOf<'OffsetFetch'> = (request, context, se
   const { version } = context;
   const groups = version >= severalSince ? request.groups : [onlyGroup(request)];
   const responses: Init<OffsetFetchResponseGroup>[] = new Array(groups.length);
-  const asked = groups.map((group) => askedOf(group, version, services));
+  const asked = groups.map((group) => resolveGroup(group, version, services));
   const byGroup = Map.groupBy(groups.keys(), (index) => groups[index]!.groupId);
   const indexesOf = (groupIds: readonly string[]): number[] => groupIds.flatMap((groupId) => byGroup.get(groupId)!);
   const { requireStable } = request;
@@ -61,12 +61,12 @@ function onlyGroup({ groupId, topics, unknownTaggedFields }: OffsetFetchRequest)
 }
 
 /** The request for the group's coordinator, with topics by name, and the requested topics that do not exist. */
-interface Asked {
+interface ResolvedGroup {
   readonly request: OffsetFetchRequestGroup;
   readonly unknown: readonly OffsetFetchRequestTopics[];
 }
 
-function askedOf(group: OffsetFetchRequestGroup, version: number, { topics }: BrokerServices): Asked {
+function resolveGroup(group: OffsetFetchRequestGroup, version: number, { topics }: BrokerServices): ResolvedGroup {
   if (group.topics === null || version < topicIdsSince) return { request: group, unknown: [] };
   const known: OffsetFetchRequestTopics[] = [];
   const unknown: OffsetFetchRequestTopics[] = [];
@@ -80,7 +80,7 @@ function askedOf(group: OffsetFetchRequestGroup, version: number, { topics }: Br
 
 function responseOf(
   response: Init<OffsetFetchResponseGroup>,
-  { unknown }: Asked,
+  { unknown }: ResolvedGroup,
   version: number,
   services: BrokerServices,
 ): Init<OffsetFetchResponseGroup> {

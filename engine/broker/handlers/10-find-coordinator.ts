@@ -78,11 +78,16 @@ function coordinatorOf(key: string, type: number, context: Request, services: Br
   const hashed = type === keyType.share ? shareKeyText(parseShareKey(key)!) : key;
   const count = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
   const row = count === 0 ? -1 : topics.partitionRow(topicRow, partitionOfGroup(hashed, count));
-  return reachedAt(key, row < 0 ? -1 : partitions.leader(row), context, services);
+  return coordinatorEndpoint(key, row < 0 ? -1 : partitions.leader(row), context, services);
 }
 
 /** The coordinator's address, if it is up and has the listener that the client used. */
-function reachedAt(key: string, leader: NodeId, context: Request, services: BrokerServices): Init<Coordinator> {
+function coordinatorEndpoint(
+  key: string,
+  leader: NodeId,
+  context: Request,
+  services: BrokerServices,
+): Init<Coordinator> {
   const broker = services.cluster().brokers.find(({ id, fenced }) => id === leader && !fenced);
   const endpoint = broker === undefined ? undefined : endpointOf(broker, context.identity.listenerName);
   if (endpoint === undefined) return { key, ...noNode, errorCode: errorCode.COORDINATOR_NOT_AVAILABLE };

@@ -25,7 +25,7 @@ export const handleDescribeGroups: HandlerOf<'DescribeGroups'> = (request, conte
     (groupIds, code, reply) => {
       groupIds.forEach((groupId, index) => {
         const group = reply?.[index] ?? { groupId, errorCode: code };
-        described.set(groupId, inVersion(group, context, includeAuthorizedOperations));
+        described.set(groupId, forVersion(group, context, includeAuthorizedOperations));
       });
     },
     () => {
@@ -63,7 +63,7 @@ function bytesOf({ members = [] }: Init<DescribedGroup>): number {
   return bytes;
 }
 
-function inVersion(
+function forVersion(
   group: Init<DescribedGroup>,
   { version, access }: Request,
   withOperations: boolean,

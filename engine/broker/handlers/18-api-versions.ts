@@ -91,14 +91,14 @@ function responseOf(
     context.peer.clientSoftwareVersion = clientSoftwareVersion;
   }
   if (context.version >= addresseeSince) {
-    const code = checkAddressee(request, cluster.clusterId, nodeId);
+    const code = checkClusterAndNode(request, cluster.clusterId, nodeId);
     if (code !== errorCode.NONE) return { errorCode: code };
   }
   return describeApis(errorCode.NONE, cluster, apis, context.version);
 }
 
 /** A client that expects another node has stale metadata, and must rebootstrap. */
-function checkAddressee(request: ApiVersionsRequest, clusterId: string, nodeId: NodeId): number {
+function checkClusterAndNode(request: ApiVersionsRequest, clusterId: string, nodeId: NodeId): number {
   const [namesCluster, namesNode] = [request.clusterId !== null, request.nodeId !== -1];
   if (namesCluster !== namesNode) return errorCode.INVALID_REQUEST;
   const isMeant = !namesNode || (request.clusterId === clusterId && request.nodeId === nodeId);

@@ -26,7 +26,7 @@ export const handleDeleteRecords: HandlerOf<'DeleteRecords'> = (request, context
     const topicRow = services.topics.findByNameString(name);
     for (const [partitionIndex, offset] of offsets) {
       const place = locatePartition(services, topicRow, partitionIndex);
-      const code = typeof place === 'number' ? place : internalCode(services, topicRow);
+      const code = typeof place === 'number' ? place : internalTopicError(services, topicRow);
       responded.set(partitionIndex, { partitionIndex, errorCode: code, lowWatermark: noOffset });
       if (typeof place === 'number' || code !== 0) continue;
       const { owner, row, topicGeneration } = place;
@@ -56,7 +56,7 @@ function lastOffsets(request: DeleteRecordsRequest): Map<string, Map<number, big
   return topics;
 }
 
-function internalCode(services: BrokerServices, topicRow: number): number {
+function internalTopicError(services: BrokerServices, topicRow: number): number {
   return services.topics.isInternal(topicRow) ? errorCode.INVALID_TOPIC_EXCEPTION : 0;
 }
 

@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import type { InitProducerIdRequest } from '../../protocol/generated/init-producer-id-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
-import { callWithProducerIds, fencedFor } from '../ask-transactions.ts';
+import { callWithProducerIds, fencedErrorFor } from '../ask-transactions.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -28,7 +28,7 @@ export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, conte
     const identity = { transactionalId, producerId, epoch };
     const call = { api: 'initProducerId', ...identity, timeoutMs, freshProducerId: null } as const;
     callWithProducerIds(services, context, call, (failure, reply) => {
-      if (failure !== 0 || reply === null) refuse(fencedFor(context.version, fencedSince, failure));
+      if (failure !== 0 || reply === null) refuse(fencedErrorFor(context.version, fencedSince, failure));
       else respond({ errorCode: 0, producerId: reply.producerId, producerEpoch: reply.epoch });
     });
   }

@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { AddPartitionsToTxnTopic } from '../../protocol/generated/add-partitions-to-txn-request.js';
 import type { AddPartitionsToTxnTopicResult } from '../../protocol/generated/add-partitions-to-txn-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { callTransaction, fencedFor } from '../ask-transactions.ts';
+import { callTransaction, fencedErrorFor } from '../ask-transactions.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -15,7 +15,7 @@ import type { BrokerServices } from '../services.ts';
 const severalSince = 4;
 const fencedSince = 2;
 
-interface Asked {
+interface RequestedTransaction {
   readonly transactionalId: string;
   readonly producerId: bigint;
   readonly epoch: number;
@@ -25,7 +25,7 @@ interface Asked {
 
 export const handleAddPartitionsToTxn: HandlerOf<'AddPartitionsToTxn'> = (request, context, services, respond) => {
   if (context.version < severalSince) {
-    const asked: Asked = {
+    const asked: RequestedTransaction = {
       transactionalId: request.v3AndBelowTransactionalId,
       producerId: request.v3AndBelowProducerId,
       epoch: request.v3AndBelowProducerEpoch,
@@ -51,7 +51,7 @@ export const handleAddPartitionsToTxn: HandlerOf<'AddPartitionsToTxn'> = (reques
 };
 
 function add(
-  { transactionalId, producerId, epoch, verifyOnly, topics }: Asked,
+  { transactionalId, producerId, epoch, verifyOnly, topics }: RequestedTransaction,
   context: Request,
   services: BrokerServices,
   onResponse: (results: Init<AddPartitionsToTxnTopicResult>[]) => void,
@@ -63,7 +63,7 @@ function add(
         name,
         resultsByPartition: partitions.map((partitionIndex) => {
           const code = codeOf(name, partitionIndex, index++);
-          return { partitionIndex, partitionErrorCode: fencedFor(context.version, fencedSince, code) };
+          return { partitionIndex, partitionErrorCode: fencedErrorFor(context.version, fencedSince, code) };
         }),
       })),
     );

@@ -3,7 +3,7 @@ import type { AddOffsetsToTxnResponse } from '../../protocol/generated/add-offse
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
-import { callTransaction, fencedFor } from '../ask-transactions.ts';
+import { callTransaction, fencedErrorFor } from '../ask-transactions.ts';
 import { offsetsTopic } from '../group-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -22,6 +22,6 @@ export function handleAddOffsetsToTxn(
   const topics = [{ topic: offsetsTopic, partitions: [partitionOfGroup(groupId, count)] }];
   const call = { api: 'addPartitions', transactionalId, producerId, epoch, topics, clientVersion: 0 } as const;
   callTransaction(services, context, call, (code, reply) => {
-    respond({ errorCode: fencedFor(context.version, fencedSince, code === 0 ? reply!.errorCode : code) });
+    respond({ errorCode: fencedErrorFor(context.version, fencedSince, code === 0 ? reply!.errorCode : code) });
   });
 }

@@ -1,7 +1,7 @@
 import type { EndTxnRequest } from '../../protocol/generated/end-txn-request.js';
 import type { EndTxnResponse } from '../../protocol/generated/end-txn-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { callWithProducerIds, fencedFor } from '../ask-transactions.ts';
+import { callWithProducerIds, fencedErrorFor } from '../ask-transactions.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -22,7 +22,7 @@ export function handleEndTxn(
   const identity = { transactionalId, producerId, epoch };
   const call = { api: 'endTransaction', ...identity, isCommit, clientVersion, freshProducerId: null } as const;
   callWithProducerIds(services, context, call, (code, reply) => {
-    const errorCode = fencedFor(context.version, fencedSince, code);
+    const errorCode = fencedErrorFor(context.version, fencedSince, code);
     const next = context.version >= epochsSince && reply !== null;
     respond(next ? { errorCode, producerId: reply.producerId, producerEpoch: reply.epoch } : { errorCode });
   });

@@ -9,14 +9,14 @@ import type { MarkerItem } from '../transaction-requests.ts';
  * WriteTxnMarkers, versions 1 and 2: a coordinator ends transactions in partitions that this broker leads. The response
  * is sent when the markers are committed. `kafka-transactions.sh abort` sends it, too.
  */
-interface Placed {
+interface RoutedMarker {
   readonly owner: ThreadIndex;
   readonly item: MarkerItem;
   onResponse(code: number): void;
 }
 
 export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _context, services, respond) => {
-  const all: Placed[] = [];
+  const all: RoutedMarker[] = [];
   const markers = request.markers.map((marker) => ({
     producerId: marker.producerId,
     topics: marker.topics.map(({ name, partitionIndexes }) => ({

@@ -52,17 +52,17 @@ export function handleDescribeLogDirs(
 }
 
 /** The requested partitions by topic, or null for all partitions. */
-type Asked = ReadonlyMap<string, ReadonlySet<number>> | null;
+type RequestedPartitions = ReadonlyMap<string, ReadonlySet<number>> | null;
 
 /**
  * How many partitions are handled in one turn. An explicit partition list is handled all at once, because it would hold
  * memory while queued behind another long response.
  */
-function atOnce(asked: Asked): number {
+function batchSizeFor(asked: RequestedPartitions): number {
   return asked === null ? limits.describedAtOnce : Number.POSITIVE_INFINITY;
 }
 
-function partitionsByTopic({ topics }: DescribeLogDirsRequest): Asked {
+function partitionsByTopic({ topics }: DescribeLogDirsRequest): RequestedPartitions {
   if (topics === null) return null;
   const asked = new Map<string, Set<number>>();
   for (const { topic, partitions } of topics) {
@@ -78,13 +78,13 @@ function partitionsByTopic({ topics }: DescribeLogDirsRequest): Asked {
  * columns.
  */
 function* unmeasured(
-  asked: Asked,
+  asked: RequestedPartitions,
   services: BrokerServices,
 ): Generator<undefined, OwnerItem<PartitionItem, LogSizeResponse>[], undefined> {
   const { runtime } = services;
   const items: OwnerItem<PartitionItem, LogSizeResponse>[] = [];
   let looks = 0;
-  for (const topicRow of topicsAsked(asked, services)) {
+  for (const topicRow of requestedTopics(asked, services)) {
     looks +=
       1 +
       forEachReplica(topicRow, asked, services, (partition, row) => {
@@ -95,7 +95,7 @@ function* unmeasured(
         items.push({ owner, item: { row, topicGeneration }, onResponse: () => {} });
       });
     // Checking a row costs much less than describing it.
-    if (looks < 8 * atOnce(asked)) continue;
+    if (looks < 8 * batchSizeFor(asked)) continue;
     yield;
     looks = 0;
   }
@@ -103,7 +103,7 @@ function* unmeasured(
 }
 
 function describe(
-  asked: Asked,
+  asked: RequestedPartitions,
   services: BrokerServices,
   directories: readonly LogDirectoryView[],
   lists: ListsInParts,
@@ -129,7 +129,7 @@ function describe(
 /** Yields a directory's topics in parts. Each part scans the same number of partitions, across all directories. */
 function* topicsIn(
   directory: number,
-  asked: Asked,
+  asked: RequestedPartitions,
   services: BrokerServices,
   directories: readonly LogDirectoryView[],
 ): Generator<Topic[], Topic[], undefined> {
@@ -137,7 +137,7 @@ function* topicsIn(
   const uncreated = new UncreatedLogs(services, directories);
   let part: Topic[] = [];
   let looks = 0;
-  for (const topicRow of topicsAsked(asked, services)) {
+  for (const topicRow of requestedTopics(asked, services)) {
     const partitions: Init<DescribeLogDirsPartition>[] = [];
     const add = (partitionIndex: number, size: number, lag: number, isFutureKey: boolean): void => {
       const partitionSize = BigInt(Math.max(size, 0));
@@ -155,7 +155,7 @@ function* topicsIn(
         add(partition, runtime.futureSizeBytes(row), lagOf(services, row, directories), true);
       });
     if (partitions.length > 0) part.push({ name: topics.nameOf(topicRow), partitions });
-    if (looks < atOnce(asked)) continue;
+    if (looks < batchSizeFor(asked)) continue;
     yield part;
     part = [];
     looks = 0;
@@ -172,7 +172,7 @@ function lagOf({ runtime }: BrokerServices, row: PartitionRow, directories: read
 }
 
 /** Topics may be created and deleted during the iteration. */
-function* topicsAsked(asked: Asked, { topics }: BrokerServices): Generator<TopicRow> {
+function* requestedTopics(asked: RequestedPartitions, { topics }: BrokerServices): Generator<TopicRow> {
   if (asked === null) {
     for (let row = 0; row < topics.rowCount; row++) if (topics.isLive(row)) yield row;
     return;
@@ -188,7 +188,7 @@ function* topicsAsked(asked: Asked, { topics }: BrokerServices): Generator<Topic
  */
 function forEachReplica(
   topicRow: TopicRow,
-  asked: Asked,
+  asked: RequestedPartitions,
   services: BrokerServices,
   visit: (partition: number, row: PartitionRow) => void,
 ): number {

@@ -49,10 +49,10 @@ export const handleAlterConfigs = forwarded<BrokerServices>((request, onResponse
   const isIncremental = request.api.name === 'IncrementalAlterConfigs';
   alter(request, {
     decide: async (resource, isRepeated, validateOnly) =>
-      malformed(resource, isRepeated, isIncremental) ??
-      refused(resource, request.access) ??
+      validationError(resource, isRepeated, isIncremental) ??
+      authorizationError(resource, request.access) ??
       (isIncremental ? decideLoggers(resource, services, validateOnly) : null) ??
-      (await decideHere(resource, services, isIncremental)),
+      (await decideLocally(resource, services, isIncremental)),
     forward: (body) => new Promise((resolve) => services.forward(request, resolve, body)),
   }).then(onResponse, (error: unknown) => {
     if (isTooLong(error)) request.exchange.abort(`the response cannot be encoded: ${error.message}`);
@@ -117,7 +117,7 @@ function resultFor({ resourceType, resourceName }: Resource, code: number, messa
 }
 
 /** Rejects malformed resources, which no controller could process. */
-function malformed(resource: Resource, isRepeated: boolean, isIncremental: boolean): Result | null {
+function validationError(resource: Resource, isRepeated: boolean, isIncremental: boolean): Result | null {
   const { configs } = resource;
   const refuse = (message: string): Result => resultFor(resource, errorCode.INVALID_REQUEST, message);
   if (isRepeated) return refuse('Each resource must appear at most once.');
@@ -133,7 +133,7 @@ function malformed(resource: Resource, isRepeated: boolean, isIncremental: boole
 }
 
 /** Runs before anything about the resource is looked up. */
-function refused(resource: Resource, access: Access): Result | null {
+function authorizationError(resource: Resource, access: Access): Result | null {
   const code = configError(access, 'AlterConfigs', resource);
   return code === 0 ? null : resultFor(resource, code, alterErrorMessage(code));
 }
@@ -151,7 +151,7 @@ function inOrder(
 }
 
 /** Null if the controller decides. */
-async function decideHere(
+async function decideLocally(
   resource: Resource,
   services: BrokerServices,
   isIncremental: boolean,
@@ -165,7 +165,7 @@ async function decideHere(
   const isOfAll = resourceName === '';
   const problem =
     (isOfAll ? null : nodeProblem(resourceName, services.nodeId, false)) ??
-    (await ownProblem(configs, services, isIncremental, isOfAll));
+    (await localConfigProblem(configs, services, isIncremental, isOfAll));
   return problem === null ? null : resultFor(resource, errorCode.INVALID_REQUEST, problem);
 }
 
@@ -200,7 +200,7 @@ function deadLetterNameProblem(configs: readonly Change[], { config }: BrokerSer
  * Returns an error if the operation is unknown, or if this broker could not run with the new per-broker or cluster-wide
  * configs. The controller rejects operations that a key does not allow.
  */
-async function ownProblem(
+async function localConfigProblem(
   configs: readonly Change[],
   { config, checkStores }: BrokerServices,
   isIncremental: boolean,

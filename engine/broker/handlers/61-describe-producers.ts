@@ -21,13 +21,13 @@ interface Described {
   activeProducers: Init<ProducerState>[];
 }
 
-interface Asked {
+interface PartitionQuery {
   readonly place: PartitionLocation;
   readonly into: Described;
 }
 
 export const handleDescribeProducers: HandlerOf<'DescribeProducers'> = (request, context, services, respond) => {
-  const asked = new Map<PartitionRow, Asked>();
+  const asked = new Map<PartitionRow, PartitionQuery>();
   const again: { into: Described; first: Described }[] = [];
   const topics = request.topics.map(({ name, partitionIndexes }) => {
     const topicRow = services.topics.findByNameString(name);
@@ -44,14 +44,14 @@ export const handleDescribeProducers: HandlerOf<'DescribeProducers'> = (request,
     });
     return { name, partitions };
   });
-  askFrom(services, context, [...asked.values()], 0, () => {
-    repeat(again);
+  queryProducers(services, context, [...asked.values()], 0, () => {
+    copyToDuplicates(again);
     respond({ topics });
   });
 };
 
 /** A repeated partition is described again, but only up to a limit: a small request must not cause a huge response. */
-function repeat(again: readonly { into: Described; first: Described }[]): void {
+function copyToDuplicates(again: readonly { into: Described; first: Described }[]): void {
   let left: number = limits.producersRepeated;
   for (const { into, first } of again) {
     left -= first.activeProducers.length;
@@ -76,14 +76,14 @@ function topicProblem(name: string, topicRow: number): { errorCode: number; erro
 }
 
 /** Asks for the producers after the first `skip` of each partition, and asks again for partitions that have more. */
-function askFrom(
+function queryProducers(
   services: BrokerServices,
   context: Request,
-  asked: readonly Asked[],
+  asked: readonly PartitionQuery[],
   skip: number,
   done: () => void,
 ): void {
-  const unfinished: Asked[] = [];
+  const unfinished: PartitionQuery[] = [];
   const items = asked.map((one): OwnerItem<ProducersItem, ProducersResponse> => {
     const { place, into } = one;
     return {
@@ -106,7 +106,7 @@ function askFrom(
     ask: (some) => ({ kind: 'producers', items: some }),
     done: () => {
       if (unfinished.length === 0) done();
-      else askFrom(services, context, unfinished, skip + limits.producersPerResponse, done);
+      else queryProducers(services, context, unfinished, skip + limits.producersPerResponse, done);
     },
   });
 }

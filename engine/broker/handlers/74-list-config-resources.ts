@@ -25,7 +25,7 @@ const listed: readonly number[] = [
 ];
 
 export const handleListConfigResources: HandlerOf<'ListConfigResources'> = (request, context, services, respond) => {
-  const types = typesAsked(request, context.version);
+  const types = requestedTypes(request, context.version);
   for (const type of types) {
     if (listed.includes(type)) continue;
     respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
@@ -48,7 +48,7 @@ function* resourcesOf(
   }
 }
 
-function typesAsked(request: ListConfigResourcesRequest, version: number): Iterable<number> {
+function requestedTypes(request: ListConfigResourcesRequest, version: number): Iterable<number> {
   if (version === 0) return [configResourceType.clientMetrics];
   return request.resourceTypes.length === 0 ? listed : new Set(request.resourceTypes);
 }

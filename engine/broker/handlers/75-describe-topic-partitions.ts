@@ -39,7 +39,7 @@ export const handleDescribeTopicPartitions: HandlerOf<'DescribeTopicPartitions'>
   const max = services.config().values.number('max.request.partition.size.limit');
   const limit = Math.max(Math.min(max, request.responsePartitionLimit), 1);
   const first = cursor?.topicName ?? '';
-  if (cursor !== null && cursor.partitionIndex < 0) respond(refuse(request, errorCode.INVALID_REQUEST));
+  if (cursor !== null && cursor.partitionIndex < 0) respond(errorResponse(request, errorCode.INVALID_REQUEST));
   else if (request.topics.length > 0) respond(describeNamed(request, first, limit, context, services));
   else {
     services.longResponses.prepare(
@@ -83,17 +83,17 @@ function describeNamed(
   const all = new Set(request.topics.map(({ name }) => name));
   const hidden = [...all].filter((name) => !context.access.allows('Describe', 'Topic', name));
   const asked = all.difference(new Set(hidden));
-  if (asked.has('')) return refuse(request, errorCode.UNKNOWN_SERVER_ERROR);
+  if (asked.has('')) return errorResponse(request, errorCode.UNKNOWN_SERVER_ERROR);
   const names = [...asked].filter((name) => name >= first).sort();
   // A cursor whose topic is not in the list of names belongs to another request.
-  if (cursor !== null && names[0] !== cursor.topicName) return refuse(request, errorCode.INVALID_REQUEST);
+  if (cursor !== null && names[0] !== cursor.topicName) return errorResponse(request, errorCode.INVALID_REQUEST);
   const described = describe(names, cursor, limit, true, context, services);
   // The client must not learn whether these exist.
   const refused = hidden.map((name) => ({ errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED, name, topicId: zeroUuid }));
   return { ...described, topics: [...(described.topics ?? []), ...refused] };
 }
 
-function refuse(request: DescribeTopicPartitionsRequest, code: number): Response {
+function errorResponse(request: DescribeTopicPartitionsRequest, code: number): Response {
   return { topics: request.topics.map(({ name }) => ({ errorCode: code, name })) };
 }
 

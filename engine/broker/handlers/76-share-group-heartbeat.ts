@@ -11,7 +11,7 @@ const longestMemberId = 36;
 /** ShareGroupHeartbeat, version 1: the only request by which members of a share group (KIP-932) join, get partitions and leave. */
 export const handleShareGroupHeartbeat: HandlerOf<'ShareGroupHeartbeat'> = (request, context, services, respond) => {
   const caller = callerOf(context);
-  const fault = shareGroupIdFault(request.groupId) ?? faultOf(request, caller.clientId);
+  const fault = shareGroupIdFault(request.groupId) ?? validationError(request, caller.clientId);
   if (!servesShareGroups(services)) respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
   else if (fault !== null) respond({ errorCode: errorCode.INVALID_REQUEST, errorMessage: fault });
   else {
@@ -20,7 +20,7 @@ export const handleShareGroupHeartbeat: HandlerOf<'ShareGroupHeartbeat'> = (requ
   }
 };
 
-function faultOf(request: ShareGroupHeartbeatRequest, clientId: string): string | null {
+function validationError(request: ShareGroupHeartbeatRequest, clientId: string): string | null {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;
   if (memberId === '' || memberId.length > longestMemberId) return 'Invalid member id in the request.';
   if (memberId.trim() === '') return "MemberId can't be empty.";

@@ -9,7 +9,7 @@ import type { Respond } from '../api-response.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { DelayedShareFetch, type Gathered, lockedIn } from '../share/delayed-share-fetch.ts';
+import { DelayedShareFetch, locksOf, type ShareDeliveries } from '../share/delayed-share-fetch.ts';
 import { openSession } from '../share/open-session.ts';
 import { endSession, locateSharePartition, releaseUndelivered } from '../share/share-owners.ts';
 import {
@@ -42,7 +42,7 @@ export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, serv
   } else if (hasAcknowledgements(request)) respond(errorOf(errorCode.INVALID_REQUEST));
   else {
     openSession(request.groupId!, request.memberId!, context.peer, services, (session) => {
-      if (session === null) refuseSession(call);
+      if (session === null) rejectSession(call);
       else if (session.isOver) respond(errorOf(errorCode.SHARE_SESSION_NOT_FOUND));
       else serve(call, session);
     });
@@ -73,7 +73,7 @@ function renewalError(request: ShareFetchRequest): ShareOutcome | null {
 }
 
 /** Clients retry immediately, so the error is delayed for as long as a fetch would wait. */
-function refuseSession({ request, services, respond }: Call): void {
+function rejectSession({ request, services, respond }: Call): void {
   const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRejectionMs);
   services.clock.schedule(waitMs, () => respond(errorOf(errorCode.SHARE_SESSION_LIMIT_REACHED)));
 }
@@ -83,11 +83,11 @@ function serve(call: Call, session: MemberSession): void {
   const isClosing = request.shareSessionEpoch === shareEpoch.close;
   if (!isClosing && !update(call, session)) {
     endSession(services, session);
-    refuseSession(call);
+    rejectSession(call);
     return;
   }
   const acknowledged = hasAcknowledgements(request) ? namedPartitions(request) : new Map<string, Acknowledged>();
-  let gathered: Gathered = new Map();
+  let gathered: ShareDeliveries = new Map();
   const oneDone = countdown(2, () => reply(call, session, acknowledged, gathered));
   acknowledge(request, context, services, acknowledged.values(), oneDone);
   if (isClosing) endSession(services, session, oneDone);
@@ -119,14 +119,14 @@ function update({ request, services }: Call, session: MemberSession): boolean {
   return true;
 }
 
-function fetch(call: Call, session: MemberSession, done: (gathered: Gathered) => void): void {
+function fetch(call: Call, session: MemberSession, done: (gathered: ShareDeliveries) => void): void {
   const { request, context, services } = call;
   if (request.isRenewAck) {
     done(new Map());
     return;
   }
   const routes = routesOf(session, context, services);
-  const finish = (gathered: Gathered): void => {
+  const finish = (gathered: ShareDeliveries): void => {
     for (const [about, code] of routes.refused) gathered.set(about, { ...nothing, errorCode: code });
     for (const [about, { acquired, errorCode: code }] of gathered) {
       // The partition has failed or was handed off.
@@ -162,8 +162,8 @@ function paramsOf({ request, context, services }: Call): ShareFetchParams {
 }
 
 /** A delivery is counted only if its response is actually sent. */
-function holdUntilSent({ context, services }: Call, session: MemberSession, gathered: Gathered): void {
-  const locked = lockedIn(gathered);
+function holdUntilSent({ context, services }: Call, session: MemberSession, gathered: ShareDeliveries): void {
+  const locked = locksOf(gathered);
   if (locked.length === 0) return;
   if (session.isOver) {
     releaseUndelivered(services, session, locked);
@@ -181,7 +181,12 @@ function holdUntilSent({ context, services }: Call, session: MemberSession, gath
 
 const nothing: ShareDelivery = { ...succeeded, index: -1, records: emptyBytes, acquired: [] };
 
-function reply(call: Call, session: MemberSession, acknowledged: Map<string, Acknowledged>, gathered: Gathered): void {
+function reply(
+  call: Call,
+  session: MemberSession,
+  acknowledged: Map<string, Acknowledged>,
+  gathered: ShareDeliveries,
+): void {
   const { request, context, services, respond } = call;
   const made = new ShareResponse<Init<PartitionData>>(context, services);
   const add = (about: PartitionById, delivery: ShareDelivery, outcome = succeeded): void => {
@@ -213,7 +218,7 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
     add(about, delivery, acknowledged.get(key)?.outcome);
     acknowledged.delete(key);
     bytes += delivery.records.length;
-    count(services, about, delivery);
+    recordMetrics(services, about, delivery);
   }
   for (const about of acknowledged.values()) add(about, nothing, about.outcome);
   services.monitoring?.traffic?.countShareFetch(context, gathered, services.topics);
@@ -221,7 +226,11 @@ function reply(call: Call, session: MemberSession, acknowledged: Map<string, Ack
   respond(made.response(services.shares.lockMsOf(session.groupId), throttleTimeMs));
 }
 
-function count({ topics, metrics }: BrokerServices, { topicId }: PartitionById, { records }: ShareDelivery): void {
+function recordMetrics(
+  { topics, metrics }: BrokerServices,
+  { topicId }: PartitionById,
+  { records }: ShareDelivery,
+): void {
   const topicRow = records.length === 0 ? -1 : topics.findByIdUuid(topicId);
   if (topicRow >= 0) metrics.countFetch(topicRow, topics.generationOf(topicRow), records.length, false);
 }

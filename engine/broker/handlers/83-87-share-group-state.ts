@@ -24,13 +24,13 @@ interface Topic<Partition> {
   readonly partitions: readonly Partition[];
 }
 
-interface Named {
+interface PartitionRef {
   readonly partition: number;
 }
 
 type Handler<Partition> = Handle<
   { readonly groupId: string; readonly topics: readonly Topic<Partition>[] },
-  { readonly results: readonly Topic<Named>[] },
+  { readonly results: readonly Topic<PartitionRef>[] },
   BrokerServices
 >;
 
@@ -53,7 +53,7 @@ export const handleDeleteState = handlerOf((key) => ({ op: 'delete', key }));
 
 export const handleReadStateSummary = handlerOf((key) => ({ op: 'summary', key }));
 
-function handlerOf<Partition extends Named>(
+function handlerOf<Partition extends PartitionRef>(
   stepOf: (key: ShareKey, partition: Partition) => StateStep,
   { takesEmptyTopics = false } = {},
 ): Handler<Partition> {
@@ -76,7 +76,7 @@ function handlerOf<Partition extends Named>(
   };
 }
 
-function byTopic(steps: readonly StateStep[], results: readonly StateResult[]): Topic<Named>[] {
+function byTopic(steps: readonly StateStep[], results: readonly StateResult[]): Topic<PartitionRef>[] {
   return Array.from(
     Map.groupBy(steps.keys(), (index) => steps[index]!.key.topicId),
     ([topicId, indexes]) => {

@@ -22,7 +22,7 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
     respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
     return;
   }
-  const errorMessage = namesFault(topicsOf(request.topology?.subtopologies));
+  const errorMessage = topicNamesError(topicsOf(request.topology?.subtopologies));
   if (errorMessage !== null) {
     respond({ errorCode: errorCode.STREAMS_INVALID_TOPOLOGY, errorMessage });
     return;
@@ -45,7 +45,7 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
 const longestText = 8000;
 const truncate = (text: string): string => text.slice(0, longestText);
 
-function namesFault(names: readonly string[]): string | null {
+function topicNamesError(names: readonly string[]): string | null {
   const reserved = names.filter((name) => internalTopics.has(name));
   if (reserved.length > 0)
     return `Use of Kafka internal topics ${reserved.join(',')} in a Kafka Streams topology is prohibited.`;

@@ -11,7 +11,7 @@ import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
 import { shareGroupError } from '../group-protocols.ts';
 import type { HandlerOf } from '../handler.ts';
-import { findLogEnds, type OffsetEndRequest } from '../log-ends.ts';
+import { type EndOffsetRequest, findLogEnds } from '../log-ends.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -71,7 +71,7 @@ function topicsWithState(groupId: string, context: Request, services: BrokerServ
 
 async function describe(groupId: string, named: Topics, context: Request, services: BrokerServices): Promise<Group> {
   const found = new Map<string, Partition>();
-  const summaries: Promise<OffsetEndRequest[]>[] = [];
+  const summaries: Promise<EndOffsetRequest[]>[] = [];
   const topics = named.map(({ topicName, partitions }) => {
     const row = services.topics.findByNameString(topicName);
     const [topicId, count] =
@@ -110,7 +110,7 @@ function lagRequest(
   partitionIndex: number,
   summary: StateSummary,
   tell: (response: Partition) => void,
-): OffsetEndRequest[] {
+): EndOffsetRequest[] {
   const { startOffset, leaderEpoch, deliveryCompleteCount } = summary;
   if (summary.errorCode !== 0) {
     // Apache Kafka hides this error, which makes unreadable state look like missing state.

@@ -14,7 +14,7 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
 /** Token requests require a client that has authenticated by other means than a delegation token. */
-function mayAsk({ identity: { principal, protocol } }: Request): boolean {
+function allowsTokenRequests({ identity: { principal, protocol } }: Request): boolean {
   const isNobody = principal.type === anonymous.type && principal.name === anonymous.name;
   return !principal.fromToken && protocol !== 'PLAINTEXT' && !(protocol === 'SSL' && isNobody);
 }
@@ -29,7 +29,7 @@ export function tokenChange<Res>(errorOf: (request: Request) => Init<Res>): Hand
     return {
       ...forward,
       start(request, resume) {
-        if (mayAsk(request)) return forward.start(request, resume);
+        if (allowsTokenRequests(request)) return forward.start(request, resume);
         api.loadResponse().then(
           (codec) =>
             request.respondEncoded((writer) => codec.encode(writer, errorOf(request) as never, request.version)),
@@ -48,7 +48,7 @@ export function handleDescribeDelegationToken(
   { credentials, digests, tokenSecret }: TokenServices,
   respond: Respond<DescribeDelegationTokenResponse>,
 ): void {
-  if (!mayAsk(context)) {
+  if (!allowsTokenRequests(context)) {
     respond({ errorCode: errorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED });
     return;
   }
@@ -96,11 +96,11 @@ function partsOf(principal: string): [type: string, name: string] {
 }
 
 /** The response for a client that cannot have tokens. */
-export function refusedCreation({ identity: { principal }, version }: Request): object {
+export function creationNotAllowed({ identity: { principal }, version }: Request): object {
   const { type: principalType, name: principalName } = principal;
   const requester = { tokenRequesterPrincipalType: principalType, tokenRequesterPrincipalName: principalName };
   return {
-    ...refusedChange(),
+    ...changeNotAllowed(),
     principalType,
     principalName,
     ...(version >= requesterSince ? requester : {}),
@@ -109,6 +109,6 @@ export function refusedCreation({ identity: { principal }, version }: Request): 
   };
 }
 
-export function refusedChange(): object {
+export function changeNotAllowed(): object {
   return { errorCode: errorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1n };
 }

@@ -2,7 +2,7 @@
 import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { decodeRepeated } from '../../protocol/utf8.ts';
+import { decodeInterned } from '../../protocol/utf8.ts';
 import { uuidFromBytes } from '../../protocol/uuid.ts';
 import { FetchRequestView } from '../../protocol/views/fetch-request-view.ts';
 import type { FetchPartition } from '../fetch-partition.ts';
@@ -50,7 +50,7 @@ export function openContext(request: Request, services: BrokerServices): FetchCo
   const bytesBefore = session.bytes;
   readPartitions(request, session, false);
   if (view.forgottenPartitionCount > 0) forgetPartitions(request, session);
-  if (session.size === 0 || (session.bytes > bytesBefore && sessions.isOverfull)) {
+  if (session.size === 0 || (session.bytes > bytesBefore && sessions.isOverCapacity)) {
     // Nothing is left to fetch, or there is no room for more: the session ends, and its id is no longer accepted.
     sessions.remove(sessionId);
     return { session, sessionId: 0, allPartitions: session.partitions, reader };
@@ -84,7 +84,7 @@ function forgetPartitions(request: Request, session: FetchSession): void {
 function currentTopic(request: Request): string {
   const { bytes } = request.exchange;
   if (request.version >= topicIdsSince) return uuidFromBytes(bytes, view.topicIdStart);
-  return decodeRepeated(bytes, view.topicNameStart, view.topicNameStart + view.topicNameBytes);
+  return decodeInterned(bytes, view.topicNameStart, view.topicNameStart + view.topicNameBytes);
 }
 
 /** A copy of the topic's name or id as encoded in responses. */
@@ -124,6 +124,6 @@ function readerOf(request: Request, services: BrokerServices): FetchReader {
     requiresLeader: replicaId >= 0 || (isConsumer && request.version < followersSince),
     exposesControlRecords: mayExposeControlRecords(request),
     isMirror: view.replicaId === readerId.mirror,
-    rack: isAware ? rackHash(decodeRepeated(bytes, view.rackIdStart, view.rackIdStart + view.rackIdBytes)) : 0,
+    rack: isAware ? rackHash(decodeInterned(bytes, view.rackIdStart, view.rackIdStart + view.rackIdBytes)) : 0,
   };
 }

@@ -32,7 +32,7 @@ export function sendResponse(request: Request, services: BrokerServices, context
   const parts = writeResponse(request, services, context, allPartitions ?? ready.filter(mustBeSent), bytesOf(fetched));
   for (const partition of allPartitions ?? ready) if (partition.row >= 0) count(services, partition, reader);
   services.monitoring?.traffic?.countFetch(request, fetched);
-  if (services.trafficSample.isRecording) services.trafficSample.noteFetch(request.peer.id, fetched);
+  if (services.trafficSample.isRecording) services.trafficSample.recordFetch(request.peer.id, fetched);
   session.peerId = request.peer.id;
   for (const { records, shard } of fetched) {
     const { lengthBytes, fileRegion } = records!;

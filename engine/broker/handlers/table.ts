@@ -98,7 +98,12 @@ import { handleStreamsGroupHeartbeat } from './88-streams-group-heartbeat.ts';
 import { handleStreamsGroupDescribe } from './89-streams-group-describe.ts';
 import { handleStreamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts';
 import { configSources } from './config-sources.ts';
-import { handleDescribeDelegationToken, refusedChange, refusedCreation, tokenChange } from './delegation-tokens.ts';
+import {
+  changeNotAllowed,
+  creationNotAllowed,
+  handleDescribeDelegationToken,
+  tokenChange,
+} from './delegation-tokens.ts';
 import { shareGroupApis } from './share-group-rows.ts';
 import { withUnreadTimestamps } from './unread-timestamps.ts';
 import { withDirectories } from './with-directories.ts';
@@ -292,10 +297,10 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.CreateDelegationToken,
     authorize: 'atController',
-    handler: tokenChange(refusedCreation),
+    handler: tokenChange(creationNotAllowed),
   },
-  { key: apiKey.RenewDelegationToken, authorize: 'atController', handler: tokenChange(refusedChange) },
-  { key: apiKey.ExpireDelegationToken, authorize: 'atController', handler: tokenChange(refusedChange) },
+  { key: apiKey.RenewDelegationToken, authorize: 'atController', handler: tokenChange(changeNotAllowed) },
+  { key: apiKey.ExpireDelegationToken, authorize: 'atController', handler: tokenChange(changeNotAllowed) },
   {
     key: apiKey.DescribeDelegationToken,
     authorize: mayDescribeTokens,
@@ -388,7 +393,7 @@ export const telemetryApis: readonly Api<BrokerServices>[] = [
 export function brokerHandlers(services: BrokerServices): ApiHandler[] {
   return handlersOf(
     services.monitoring?.telemetry === undefined ? brokerApis : [...brokerApis, ...telemetryApis],
-    namedRow,
+    requireApiRow,
     services,
     {
       fail: (context, error) => services.fail(context, error),
@@ -408,7 +413,7 @@ function topicNameIn(topics: TopicDirectory): (id: TopicId) => string | undefine
   };
 }
 
-function namedRow(key: number): ApiRow {
+function requireApiRow(key: number): ApiRow {
   const found = apiRow(key);
   if (found === undefined) throw new Error(`there is no api with key ${key}`);
   return found;

@@ -1,7 +1,7 @@
 /** The extension of ListOffsets from which the time lag of consumers is computed. */
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
-import { positionsPerRequest, type Unread } from '../../protocol/unread-times.ts';
+import { positionsPerRequest, type UnreadInfo } from '../../protocol/unread-times.ts';
 import type { HandlerOf } from '../handler.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { HandlerOf } from '../handler.ts';
  */
 export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerOf<'ListOffsets'> {
   return (request, context, services, respond) => {
-    const asked = offsetsAsked(request);
+    const asked = requestedOffsets(request);
     if (asked === null || services.monitoring === undefined) {
       handle(request, context, services, respond);
       return;
@@ -18,7 +18,7 @@ export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerO
     const positions = asked.flatMap(({ name: topic, partitions }) =>
       partitions.flatMap(({ partition, offsets }) => offsets.map((offset) => ({ topic, partition, offset }))),
     );
-    services.monitoring.unreadHere(positions, (unread) => {
+    services.monitoring.localUnread(positions, (unread) => {
       const left = unread.values();
       const topics = asked.map(({ name, partitions }) => ({
         name,
@@ -34,17 +34,17 @@ export function withUnreadTimestamps(handle: HandlerOf<'ListOffsets'>): HandlerO
   };
 }
 
-interface AskedTopic {
+interface RequestedTopic {
   readonly name: string;
   readonly partitions: { readonly partition: number; readonly offsets: readonly number[] }[];
 }
 
 /** Returns null if any partition has no offsets, or if the total exceeds the limit. */
-function offsetsAsked({ topics }: ListOffsetsRequest): AskedTopic[] | null {
-  const asked: AskedTopic[] = [];
+function requestedOffsets({ topics }: ListOffsetsRequest): RequestedTopic[] | null {
+  const asked: RequestedTopic[] = [];
   let count = 0;
   for (const { name, partitions } of topics) {
-    const topic: AskedTopic = { name, partitions: [] };
+    const topic: RequestedTopic = { name, partitions: [] };
     for (const { partitionIndex: partition, unreadOffsets: offsets = [] } of partitions) {
       count += offsets.length;
       if (offsets.length === 0 || count > positionsPerRequest) return null;
@@ -55,10 +55,10 @@ function offsetsAsked({ topics }: ListOffsetsRequest): AskedTopic[] | null {
   return count === 0 ? null : asked;
 }
 
-function responseOf(partitionIndex: number, responses: readonly (Unread | number)[]) {
+function responseOf(partitionIndex: number, responses: readonly (UnreadInfo | number)[]) {
   const code = responses.find((response) => typeof response === 'number');
   if (code !== undefined) return { partitionIndex, errorCode: code };
-  const unread = responses as readonly Unread[];
+  const unread = responses as readonly UnreadInfo[];
   return {
     partitionIndex,
     errorCode: errorCode.NONE,

@@ -3,7 +3,7 @@ import type { PartitionData } from '../../protocol/generated/share-acknowledge-r
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { HandlerOf } from '../handler.ts';
-import { askShareOwners, itemOf, locateSharePartition, type Placed } from '../share/share-owners.ts';
+import { askShareOwners, itemOf, type Located, locateSharePartition } from '../share/share-owners.ts';
 import { groupError, namedPartitions, ShareResponse } from '../share/share-request.ts';
 import type { PartitionById } from '../share/share-sessions.ts';
 
@@ -20,7 +20,7 @@ export const handleDescribeShareProgress: HandlerOf<'ShareAcknowledge'> = (reque
     const told = { partitionIndex: about.partition, errorCode: code, currentLeader: made.leaderOf(about, code) };
     made.add(about.topicId, { ...told, progress: progress ?? undefined });
   };
-  const placed: Placed<PartitionById>[] = [];
+  const placed: Located<PartitionById>[] = [];
   for (const about of namedPartitions(request).values()) {
     const place = locateSharePartition(services, about, context.access, 'Describe');
     if (typeof place === 'number') add(about, place);

@@ -5,12 +5,12 @@ import { shareGroupError } from '../group-protocols.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
-type ChangeOfOffsets = Extract<GroupCall, { readonly api: 'alterShareOffsets' | 'deleteShareOffsets' }>;
+type OffsetChangeCall = Extract<GroupCall, { readonly api: 'alterShareOffsets' | 'deleteShareOffsets' }>;
 
 /**
  * Sends an offset change to a share group's coordinator. A top-level failure returns only an error code and message.
  */
-export function changeShareOffsets<Call extends ChangeOfOffsets>(
+export function changeShareOffsets<Call extends OffsetChangeCall>(
   services: BrokerServices,
   context: Request,
   call: Call,

@@ -4,9 +4,9 @@ import { acquiredCount, type ShareDelivery, type ShareFetchParams } from '../../
 import { emptyBytes } from '../../protocol/types.ts';
 import type { BrokerServices } from '../services.ts';
 import { itemOf, releaseUndelivered } from './share-owners.ts';
-import type { Locked, MemberSession, SessionPartition, SharePart, ShareRoutes } from './share-sessions.ts';
+import type { MemberSession, PartitionLocks, SessionPartition, SharePart, ShareRoutes } from './share-sessions.ts';
 
-export type Gathered = Map<SessionPartition, ShareDelivery>;
+export type ShareDeliveries = Map<SessionPartition, ShareDelivery>;
 
 const ofDeadShard = {
   errorCode: errorCode.UNKNOWN_SERVER_ERROR,
@@ -15,8 +15,8 @@ const ofDeadShard = {
   acquired: [],
 };
 
-export function lockedIn(gathered: Gathered): Locked[] {
-  const locked: Locked[] = [];
+export function locksOf(gathered: ShareDeliveries): PartitionLocks[] {
+  const locked: PartitionLocks[] = [];
   for (const [{ topicId, partition }, { acquired }] of gathered) {
     if (acquired.length > 0) locked.push({ topicId, partition, acquired });
   }
@@ -33,19 +33,19 @@ export class DelayedShareFetch {
   private readonly session: MemberSession;
   private readonly routesId: number;
   private readonly parts: readonly SharePart[];
-  private readonly done: (gathered: Gathered) => void;
-  private readonly gathered: Gathered = new Map();
+  private readonly done: (gathered: ShareDeliveries) => void;
+  private readonly gathered: ShareDeliveries = new Map();
   /** The requests in flight. */
-  private readonly open: { readonly owner: ThreadIndex; readonly fetchId: number }[] = [];
+  private readonly inFlight: { readonly owner: ThreadIndex; readonly fetchId: number }[] = [];
   private params: ShareFetchParams;
-  private isOver = false;
+  private isCompleted = false;
 
   constructor(
     services: BrokerServices,
     session: MemberSession,
     { id, placed, parts }: ShareRoutes,
     params: ShareFetchParams,
-    done: (gathered: Gathered) => void,
+    done: (gathered: ShareDeliveries) => void,
   ) {
     this.services = services;
     this.session = session;
@@ -66,7 +66,7 @@ export class DelayedShareFetch {
   private fetchSequentially(index: number): void {
     const part = this.parts[index];
     if (part !== undefined && this.params.maxRecords > 0 && this.params.maxBytes > 0) {
-      this.ask(part, { ...this.params, waitMs: 0 }, () => this.fetchSequentially(index + 1));
+      this.fetchPart(part, { ...this.params, waitMs: 0 }, () => this.fetchSequentially(index + 1));
     } else if (this.gathered.size > 0 || this.params.waitMs <= 0) this.finish();
     else this.waitOnAllOwners();
   }
@@ -77,17 +77,17 @@ export class DelayedShareFetch {
       left -= 1;
       if (left === 0 || this.gathered.size > 0 || this.params.minBytes <= 0) this.finish();
     };
-    for (const part of this.parts) if (!this.isOver) this.ask(part, this.params, onResponse);
+    for (const part of this.parts) if (!this.isCompleted) this.fetchPart(part, this.params, onResponse);
   }
 
-  private ask(part: SharePart, params: ShareFetchParams, onResponse: () => void): void {
+  private fetchPart(part: SharePart, params: ShareFetchParams, onResponse: () => void): void {
     const { owner, placed } = part;
     const { shares, shard, shards } = this.services;
     const { groupId, memberId } = this.session;
     const asked = { owner, fetchId: shares.sessions.nextFetchId(shard, shards) };
     const items = part.isKnownToOwner ? null : placed.map((each) => ({ ...itemOf(each), rank: each.rank }));
     part.isKnownToOwner = true;
-    this.open.push(asked);
+    this.inFlight.push(asked);
     shares.ask(
       owner,
       {
@@ -101,17 +101,17 @@ export class DelayedShareFetch {
         params,
       },
       (response) => {
-        this.open.splice(this.open.indexOf(asked), 1);
+        this.inFlight.splice(this.inFlight.indexOf(asked), 1);
         if (response === 'unknownRoutes') {
           part.isKnownToOwner = false;
-          if (!this.isOver) this.ask(part, params, onResponse);
+          if (!this.isCompleted) this.fetchPart(part, params, onResponse);
           return;
         }
         const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
-        const into = this.isOver ? new Map() : this.gathered;
+        const into = this.isCompleted ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
-        if (this.isOver) {
-          releaseUndelivered(this.services, this.session, lockedIn(into));
+        if (this.isCompleted) {
+          releaseUndelivered(this.services, this.session, locksOf(into));
           return;
         }
         for (const delivery of deliveries) this.subtract(delivery);
@@ -128,10 +128,10 @@ export class DelayedShareFetch {
   }
 
   private finish(): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isCompleted) return;
+    this.isCompleted = true;
     this.session.stopFetch = undefined;
-    for (const { owner, fetchId } of [...this.open]) {
+    for (const { owner, fetchId } of [...this.inFlight]) {
       this.services.shares.ask(owner, { kind: 'share', step: 'stop', fetchId }, () => {});
     }
     this.done(this.gathered);

@@ -6,7 +6,7 @@ import type { Access } from '../../security/access.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
 import { locatePartition, type PartitionLocation } from '../ask-owners.ts';
 import type { BrokerServices } from '../services.ts';
-import type { Locked, MemberSession, PartitionById } from './share-sessions.ts';
+import type { MemberSession, PartitionById, PartitionLocks } from './share-sessions.ts';
 
 /** Returns a partition's location, or the error code for a share request to it. */
 export function locateSharePartition(
@@ -23,16 +23,16 @@ export function locateSharePartition(
 }
 
 /** An item for one partition that this node leads. */
-export interface Placed<About> {
+export interface Located<About> {
   readonly place: PartitionLocation;
   readonly about: About;
 }
 
-export function byOwner<Item extends Placed<unknown>>(all: readonly Item[]): Map<ThreadIndex, Item[]> {
+export function byOwner<Item extends Located<unknown>>(all: readonly Item[]): Map<ThreadIndex, Item[]> {
   return Map.groupBy(all, ({ place }) => place.owner);
 }
 
-export function itemOf({ place }: Placed<unknown>): ShareItem {
+export function itemOf({ place }: Located<unknown>): ShareItem {
   return { row: place.row, topicGeneration: place.topicGeneration };
 }
 
@@ -42,8 +42,8 @@ type ShareItemsRequest = Extract<SharePartitionRequest, { items: readonly unknow
 /** Asks all owners at once. `onResponse` gets undefined for the partitions of a shard that died. */
 export function askShareOwners<About, Request extends ShareItemsRequest>(
   { shares }: BrokerServices,
-  all: readonly Placed<About>[],
-  request: (some: readonly Placed<About>[]) => Request,
+  all: readonly Located<About>[],
+  request: (some: readonly Located<About>[]) => Request,
   onResponse: (about: About, response: ShareResponses[Request['step']][number] | undefined) => void,
   done: () => void,
 ): void {
@@ -58,7 +58,7 @@ export function askShareOwners<About, Request extends ShareItemsRequest>(
 }
 
 /** Partitions that this node no longer leads have no locks here. */
-function stillLed<About extends PartitionById>(services: BrokerServices, all: Iterable<About>): Placed<About>[] {
+function stillLed<About extends PartitionById>(services: BrokerServices, all: Iterable<About>): Located<About>[] {
   return [...all].flatMap((about) => {
     const place = locateSharePartition(services, about);
     return typeof place === 'number' ? [] : [{ place, about }];
@@ -72,9 +72,9 @@ const ignoreResult = (): void => {};
 export function releaseUndelivered(
   services: BrokerServices,
   { groupId, memberId }: MemberSession,
-  locked: readonly Locked[],
+  locked: readonly PartitionLocks[],
 ): void {
-  const request = (some: readonly Placed<Locked>[]): ShareItemsRequest => {
+  const request = (some: readonly Located<PartitionLocks>[]): ShareItemsRequest => {
     const items = some.map((one) => ({ ...itemOf(one), acquired: one.about.acquired }));
     return { kind: 'share', step: 'giveBack', groupId, memberId, items };
   };
@@ -87,7 +87,7 @@ export function endSession(services: BrokerServices, session: MemberSession, don
   services.shares.sessions.remove(session);
   // The locks of a replaced session belong to its successor.
   const led = isOver ? [] : stillLed(services, partitions.values());
-  const request = (some: readonly Placed<unknown>[]): ShareItemsRequest => {
+  const request = (some: readonly Located<unknown>[]): ShareItemsRequest => {
     return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };
   };
   askShareOwners(services, led, request, ignoreResult, done);

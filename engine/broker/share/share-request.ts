@@ -15,7 +15,7 @@ import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
-import { askShareOwners, itemOf, locateSharePartition, type Placed } from './share-owners.ts';
+import { askShareOwners, itemOf, type Located, locateSharePartition } from './share-owners.ts';
 import { type MemberSession, type PartitionById, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */
@@ -106,7 +106,7 @@ export function acknowledge(
 ): void {
   const { access, version } = context;
   const highestType = version >= renewalsSince && request.isRenewAck ? acknowledgeType.renew : acknowledgeType.reject;
-  const placed: Placed<Acknowledged>[] = [];
+  const placed: Located<Acknowledged>[] = [];
   for (const about of named) {
     const place = locateSharePartition(services, about, access);
     const isInvalid = place !== errorCode.UNKNOWN_TOPIC_ID && !areWellFormed(about.batches, highestType);
@@ -114,7 +114,7 @@ export function acknowledge(
     else if (typeof place === 'number') about.outcome = { errorCode: place, errorMessage: null };
     else if (about.batches.length > 0) placed.push({ place, about });
   }
-  const query = (some: readonly Placed<Acknowledged>[]): SharePartitionRequest & { step: 'acknowledge' } => {
+  const query = (some: readonly Located<Acknowledged>[]): SharePartitionRequest & { step: 'acknowledge' } => {
     const items = some.map((one) => ({ ...itemOf(one), batches: one.about.batches }));
     return { kind: 'share', step: 'acknowledge', groupId: request.groupId!, memberId: request.memberId!, items };
   };

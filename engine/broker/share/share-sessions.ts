@@ -1,6 +1,6 @@
 import type { ThreadIndex, TopicId } from '../../base/brands.ts';
 import { partitionKey } from '../../base/partition-key.ts';
-import type { Acquired, ShareItem } from '../../protocol/share-calls.ts';
+import type { AcquiredRange, ShareItem } from '../../protocol/share-calls.ts';
 import type { Access } from '../../security/access.ts';
 
 export const shareEpoch = { open: 0, close: -1 } as const;
@@ -25,8 +25,8 @@ export interface SessionPartition extends PartitionById {
   isForgotten: boolean;
 }
 
-export interface Locked extends PartitionById {
-  readonly acquired: readonly Acquired[];
+export interface PartitionLocks extends PartitionById {
+  readonly acquired: readonly AcquiredRange[];
 }
 
 export interface RankedPartition {
@@ -72,7 +72,7 @@ export class MemberSession {
   /** Completes the delayed fetch. */
   stopFetch: (() => void) | undefined;
   /** The records in responses that have not been written to the socket completely. */
-  readonly unsent: (readonly Locked[])[] = [];
+  readonly unsent: (readonly PartitionLocks[])[] = [];
 
   constructor(groupId: string, memberId: string, ofConnection: Set<MemberSession>) {
     this.groupId = groupId;

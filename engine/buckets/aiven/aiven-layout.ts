@@ -4,7 +4,7 @@ import { RateLimiter } from '../../base/rate-limiter.ts';
 import type { IndexKind, SegmentContent, SegmentDescription } from '../../base/segment-store.ts';
 import { BucketSegments } from '../bucket-segments.ts';
 import { type CustomFields, encodeCustomMetadata } from '../custom-metadata.ts';
-import { exactly, joined, sizeOf, split } from '../pieces.ts';
+import { joined, sizeOf, split, withExactSize } from '../pieces.ts';
 import { endings, mainKeyOf } from '../segment-keys.ts';
 import { pause } from '../stopping.ts';
 import { compress, type DataKey, encrypt, encryptionOverheadBytes, newDataKey } from './chunk-codec.ts';
@@ -47,7 +47,7 @@ export class AivenLayout extends BucketSegments {
     const stem = this.prefix + mainKey;
     const dataKey = keys === null ? null : newDataKey();
     const log = new LogWriter(segment, this.options, dataKey);
-    const pieces = log.pieces(exactly(content.log, segment.sizeBytes, `The log for ${mainKey}`));
+    const pieces = log.pieces(withExactSize(content.log, segment.sizeBytes, `The log for ${mainKey}`));
     let sizeBytes = await this.objects.put(stem + endings.aiven.log, this.throttled(pieces, signal), signal);
     const { bytes, indexes } = joinIndexes(content, dataKey);
     sizeBytes += await this.objects.put(stem + endings.aiven.indexes, bytes, signal);

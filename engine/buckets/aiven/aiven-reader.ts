@@ -8,7 +8,7 @@ import {
   StoreError,
 } from '../../base/object-store.ts';
 import type { IndexKind } from '../../base/segment-store.ts';
-import { boundsOf, exactly, joined, split } from '../pieces.ts';
+import { boundsOf, joined, split, withExactSize } from '../pieces.ts';
 import { endings } from '../segment-keys.ts';
 import { type DataKey, decompress, decrypt } from './chunk-codec.ts';
 import type { KeyRing } from './key-ring.ts';
@@ -20,7 +20,7 @@ const maxManifestBytes = 16 << 20;
 /** The size of the manifest cache, which holds about 4,000 plain manifests. */
 const maxKeptBytes = 4 << 20;
 
-interface Opened {
+interface OpenedSegment {
   readonly manifest: Manifest;
   readonly dataKey: DataKey | null;
   readonly weightBytes: number;
@@ -30,8 +30,8 @@ export class AivenReader {
   private readonly objects: ObjectStore;
   private readonly keys: KeyRing | null;
   /** Keyed by stem, least recently used first. */
-  private readonly kept = new Map<string, Opened>();
-  private keptBytes = 0;
+  private readonly cache = new Map<string, OpenedSegment>();
+  private cachedBytes = 0;
 
   constructor(objects: ObjectStore, keys: KeyRing | null) {
     this.objects = objects;
@@ -78,28 +78,28 @@ export class AivenReader {
   }
 
   forget(stem: string): void {
-    this.keptBytes -= this.kept.get(stem)?.weightBytes ?? 0;
-    this.kept.delete(stem);
+    this.cachedBytes -= this.cache.get(stem)?.weightBytes ?? 0;
+    this.cache.delete(stem);
   }
 
   private read(key: string, startBytes: number, endBytes: number, signal: StopSignal | undefined): ByteStream {
     const what = `The range from ${startBytes} of ${this.objects.address}${key}`;
-    return exactly(this.objects.get(key, { startBytes, endBytes }, signal), endBytes - startBytes, what);
+    return withExactSize(this.objects.get(key, { startBytes, endBytes }, signal), endBytes - startBytes, what);
   }
 
-  private async open(stem: string, signal: StopSignal | undefined): Promise<Opened> {
-    const opened = this.kept.get(stem) ?? (await this.load(stem + endings.aiven.manifest, signal));
+  private async open(stem: string, signal: StopSignal | undefined): Promise<OpenedSegment> {
+    const opened = this.cache.get(stem) ?? (await this.load(stem + endings.aiven.manifest, signal));
     this.forget(stem);
-    for (const oldest of this.kept.keys()) {
-      if (this.keptBytes + opened.weightBytes <= maxKeptBytes) break;
+    for (const oldest of this.cache.keys()) {
+      if (this.cachedBytes + opened.weightBytes <= maxKeptBytes) break;
       this.forget(oldest);
     }
-    this.kept.set(stem, opened);
-    this.keptBytes += opened.weightBytes;
+    this.cache.set(stem, opened);
+    this.cachedBytes += opened.weightBytes;
     return opened;
   }
 
-  private async load(key: string, signal: StopSignal | undefined): Promise<Opened> {
+  private async load(key: string, signal: StopSignal | undefined): Promise<OpenedSegment> {
     const what = this.objects.address + key;
     const manifest = decodeManifest(await readAll(this.objects.get(key, null, signal), maxManifestBytes, what), what);
     const { stored, encryption } = manifest;

@@ -6,7 +6,7 @@ import {
   type CredentialLease,
   type CredentialSource,
   credentialsOf,
-  renewed,
+  renewingSource,
   rereadMs,
   type Variables,
 } from './credentials.ts';
@@ -40,7 +40,7 @@ export function fromAwsProvider(scope: ProviderScope, region: string, nowMs = Da
     }
     return { credentials, renewAtMs: nowMs() + Math.max((validUntilMs - nowMs()) / 2, rereadMs), validUntilMs };
   };
-  return renewed(load, nowMs, true);
+  return renewingSource(load, nowMs, true);
 }
 
 async function resolve(scope: ProviderScope, region: string) {

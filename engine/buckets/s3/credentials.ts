@@ -19,7 +19,7 @@ export interface CredentialLease {
 }
 
 /** With `isInBackground`, requests do not wait for a renewal while the old credentials are valid. */
-export function renewed(
+export function renewingSource(
   load: () => Promise<CredentialLease>,
   nowMs: () => number,
   isInBackground = false,
@@ -64,8 +64,11 @@ export function credentialsOf(id?: string, secret?: string, token?: string): Aws
 }
 
 /** The old keys stay valid for a while, in case the file is read while it is being rewritten. */
-export function reread(read: () => AwsCredentials | Promise<AwsCredentials>, nowMs: () => number): CredentialSource {
-  return renewed(
+export function reloadingSource(
+  read: () => AwsCredentials | Promise<AwsCredentials>,
+  nowMs: () => number,
+): CredentialSource {
+  return renewingSource(
     async () => ({ credentials: await read(), renewAtMs: nowMs() + rereadMs, validUntilMs: nowMs() + 6 * rereadMs }),
     nowMs,
   );
@@ -82,7 +85,7 @@ export function fromPropertiesFile(path: string, nowMs = Date.now): CredentialSo
   };
   // Fail at startup if the file is invalid.
   read();
-  return reread(read, nowMs);
+  return reloadingSource(read, nowMs);
 }
 
 export function fromEnvironment(env: Variables): CredentialSource | null {

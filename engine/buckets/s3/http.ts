@@ -47,7 +47,7 @@ function failure(request: HttpRequest, error: unknown): StoreError {
   return isLasting ? new StoreError('refused', text) : new RetriableError('unreachable', text);
 }
 
-function silence(request: HttpRequest): Error {
+function timeoutError(request: HttpRequest): Error {
   return new Error(`no response for ${request.silenceMs} ms`);
 }
 
@@ -62,7 +62,7 @@ export async function send(request: HttpRequest, signal: StopSignal | undefined)
     signal?.addEventListener('abort', stop);
     sent.on('close', () => signal?.removeEventListener('abort', stop));
     sent.on('error', reject);
-    sent.on('timeout', () => sent.destroy(silence(request)));
+    sent.on('timeout', () => sent.destroy(timeoutError(request)));
     for (const piece of request.body) sent.write(piece);
     sent.end();
     const response = await promise;
@@ -77,7 +77,7 @@ export async function send(request: HttpRequest, signal: StopSignal | undefined)
 
 async function* piecesOf(request: HttpRequest, response: IncomingMessage, signal: StopSignal | undefined): ByteStream {
   let isWaiting = true;
-  const timer = setTimeout(() => isWaiting && response.destroy(silence(request)), request.silenceMs).unref();
+  const timer = setTimeout(() => isWaiting && response.destroy(timeoutError(request)), request.silenceMs).unref();
   try {
     for await (const piece of response) {
       isWaiting = false;

@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { devNull, homedir } from 'node:os';
 import { join } from 'node:path';
 import { StoreError } from '../../base/object-store.ts';
-import { type CredentialSource, credentialsOf, maxFileBytes, reread, type Variables } from './credentials.ts';
+import { type CredentialSource, credentialsOf, maxFileBytes, reloadingSource, type Variables } from './credentials.ts';
 
 export interface AwsProfile {
   readonly name: string;
@@ -62,5 +62,5 @@ export function fromProfileKeys(profile: AwsProfile, env: Variables): Credential
     return found;
   };
   keysOf(profile);
-  return reread(async () => keysOf(await loadProfile(env)), Date.now);
+  return reloadingSource(async () => keysOf(await loadProfile(env)), Date.now);
 }

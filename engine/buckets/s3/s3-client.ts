@@ -7,8 +7,8 @@ import { sizeOf } from '../pieces.ts';
 import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
 import { RetriableError, type StreamedResponse, send } from './http.ts';
+import { LargeBufferAgent } from './large-buffer-agent.ts';
 import { digest, encodePath, encodeQuery, sign } from './signature.ts';
-import { WideAgent } from './wide-agent.ts';
 import { textOf } from './xml.ts';
 
 export interface S3Options {
@@ -90,7 +90,7 @@ function errorOf(what: string, { status, headers, text }: S3Response): StoreErro
 }
 
 /** Tracks the attempts of one request. */
-export class Tries {
+export class Retries {
   private readonly retryForMs: number;
   private failedCount = 0;
   private startMs = performance.now();
@@ -136,7 +136,7 @@ export class S3Client {
     const { endpoint, bucket } = options;
     const pool = { keepAlive: true, maxFreeSockets: 32, timeout: idleMs };
     const tls = options.checksCertificate ? pool : { ...pool, rejectUnauthorized: false };
-    this.agent = agent ?? (endpoint.protocol === 'https:' ? new TlsAgent(tls) : new WideAgent(pool));
+    this.agent = agent ?? (endpoint.protocol === 'https:' ? new TlsAgent(tls) : new LargeBufferAgent(pool));
     const isInPath = options.isPathStyle || isIP(endpoint.hostname.replace(/[[\]]/g, '')) !== 0;
     this.origin = new URL(isInPath ? endpoint.origin : `${endpoint.protocol}//${bucket}.${endpoint.host}`);
     this.rootPath = endpoint.pathname.replace(/\/$/, '') + (isInPath ? `/${bucket}` : '');
@@ -144,7 +144,7 @@ export class S3Client {
 
   /** Sends a request, with retries. */
   async call(request: S3Request, signal: StopSignal | undefined): Promise<S3Response> {
-    for (const tries = new Tries(this.options.retryForMs); ; ) {
+    for (const tries = new Retries(this.options.retryForMs); ; ) {
       try {
         const response = await this.read(request, await this.open(request, signal));
         // CopyObject and CompleteMultipartUpload send their status first, so a 200 response may contain an error.

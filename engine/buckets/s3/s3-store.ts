@@ -15,14 +15,14 @@ import { checkKey, checkPrefix } from '../object-keys.ts';
 import { boundsOf, sizeOf, split } from '../pieces.ts';
 import { RetriableError, type StreamedResponse } from './http.ts';
 import { uploadParts } from './multipart.ts';
-import { type S3Client, type S3Response, Tries } from './s3-client.ts';
+import { Retries, type S3Client, type S3Response } from './s3-client.ts';
 import { encodePath } from './signature.ts';
 import { elements, textOf } from './xml.ts';
 
 /** Distinguishes the result of one multipart upload from other objects with the same key. */
 const writeIdHeader = 'x-amz-meta-write-id';
 
-const bare = (tag: string | undefined) => tag?.replace(/^W\/|"/g, '') ?? '';
+const normalizeEtag = (tag: string | undefined) => tag?.replace(/^W\/|"/g, '') ?? '';
 
 export class S3Store implements ObjectStore {
   readonly address: string;
@@ -95,7 +95,7 @@ export class S3Store implements ObjectStore {
       return;
     }
     let tag: string | undefined;
-    for (const tries = new Tries(this.client.options.retryForMs); at < end; ) {
+    for (const tries = new Retries(this.client.options.retryForMs); at < end; ) {
       const headers: Record<string, string> = tag === undefined ? {} : { 'if-match': tag };
       if (at > 0 || Number.isFinite(end)) headers.range = `bytes=${at}-${Number.isFinite(end) ? end - 1 : ''}`;
       let response: StreamedResponse | undefined;
@@ -122,7 +122,7 @@ export class S3Store implements ObjectStore {
   }
 
   async head(key: string, signal?: StopSignal): Promise<ObjectInfo | null> {
-    const headers = await this.look(key, signal);
+    const headers = await this.headObject(key, signal);
     if (headers === null) return null;
     return { key, sizeBytes: Number(headers['content-length']), modifiedMs: timeOf(headers['last-modified'] ?? '') };
   }
@@ -151,7 +151,7 @@ export class S3Store implements ObjectStore {
   }
 
   async delete(key: string, signal?: StopSignal): Promise<void> {
-    await unlessMissing(this.client.call({ ...this.target('Deleting', key), method: 'DELETE' }, signal));
+    await nullIfMissing(this.client.call({ ...this.target('Deleting', key), method: 'DELETE' }, signal));
   }
 
   async *unfinishedUploads(prefix: string, signal?: StopSignal): AsyncIterable<UnfinishedUpload> {
@@ -162,7 +162,7 @@ export class S3Store implements ObjectStore {
       for (const entry of elements(xml, 'Upload')) {
         const [key, id] = [textOf(entry, 'Key'), textOf(entry, 'UploadId')];
         if (!key.startsWith(this.prefix + prefix)) continue;
-        const partMs = await unlessMissing(this.lastPartMs(what, key, id, signal));
+        const partMs = await nullIfMissing(this.lastPartMs(what, key, id, signal));
         if (partMs === null) continue;
         yield {
           key: key.slice(this.prefix.length),
@@ -175,7 +175,7 @@ export class S3Store implements ObjectStore {
 
   async abortUpload({ key, id }: UnfinishedUpload, signal?: StopSignal): Promise<void> {
     const target = this.target('Removing an upload of', key);
-    await unlessMissing(this.client.call({ ...target, method: 'DELETE', query: { uploadId: id } }, signal));
+    await nullIfMissing(this.client.call({ ...target, method: 'DELETE', query: { uploadId: id } }, signal));
   }
 
   close(): void {
@@ -187,12 +187,12 @@ export class S3Store implements ObjectStore {
     return { what: `${verb} ${this.address}${key}`, key: this.prefix + key };
   }
 
-  private async look(key: string, signal: StopSignal | undefined): Promise<S3Response['headers'] | null> {
+  private async headObject(key: string, signal: StopSignal | undefined): Promise<S3Response['headers'] | null> {
     const target = this.target('Checking', key);
     const { status, headers } = await this.client.call({ ...target, method: 'HEAD', expects: [404] }, signal);
     // The response to HEAD has no body that would distinguish a missing object from a missing bucket.
     if (status === 404 && !this.hasSeenBucket) {
-      await unlessMissing(
+      await nullIfMissing(
         this.client.call({ ...target, method: 'GET', headers: { range: 'bytes=0-0' }, expects: [416] }, signal),
       );
     }
@@ -207,11 +207,13 @@ export class S3Store implements ObjectStore {
     marks: Readonly<Record<string, string | undefined>>,
     signal: StopSignal | undefined,
   ): Promise<number> {
-    const headers = await this.look(key, signal);
+    const headers = await this.headObject(key, signal);
     const isSame =
       headers !== null &&
       Number(headers['content-length']) === sizeBytes &&
-      Object.entries(marks).every(([name, mark]) => bare(mark) === '' || bare(String(headers[name])) === bare(mark));
+      Object.entries(marks).every(
+        ([name, mark]) => normalizeEtag(mark) === '' || normalizeEtag(String(headers[name])) === normalizeEtag(mark),
+      );
     if (isSame) return sizeBytes;
     const found = headers === null ? 'does not exist' : 'is not what was written';
     throw new StoreError('damaged', `The bucket confirmed a write of ${this.address}${key}, and the object ${found}`);
@@ -260,7 +262,7 @@ async function* chain<T>(first: T[], rest: AsyncIterable<T>): AsyncIterable<T> {
   yield* rest;
 }
 
-async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
+async function nullIfMissing<T>(work: Promise<T>): Promise<T | null> {
   try {
     return await work;
   } catch (error) {

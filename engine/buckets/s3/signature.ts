@@ -7,7 +7,7 @@ export interface AwsCredentials {
   readonly sessionToken?: string | undefined;
 }
 
-export interface Unsigned {
+export interface UnsignedRequest {
   readonly method: string;
   /** Encoded by `encodePath` and `encodeQuery`. */
   readonly path: string;
@@ -39,7 +39,7 @@ export function digest(kind: 'sha256' | 'md5', pieces: readonly (Uint8Array | st
 
 /** Returns the request's headers with the signature headers added. */
 export function sign(
-  request: Unsigned,
+  request: UnsignedRequest,
   credentials: AwsCredentials,
   region: string,
   now: Date,

@@ -11,9 +11,9 @@ import type { BrokerHeartbeatResponse } from '../../protocol/generated/broker-he
 import type { BrokerRegistrationResponse } from '../../protocol/generated/broker-registration-response.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
 import type { SilentHost } from '../../protocol/silent-hosts.ts';
+import type { SendRequest } from './controller-client.ts';
 import { ControllerContact } from './controller-contact.ts';
 import { controllerRegistrationRequest } from './controller-registration.ts';
-import type { Ask } from './to-controller.ts';
 
 export interface BrokerRegistrationOptions {
   readonly nodeId: NodeId;
@@ -41,7 +41,7 @@ export interface BrokerRegistrationOptions {
   readonly waitsForController: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly ask: Ask;
+  readonly ask: SendRequest;
   /** The image offset up to which all shards have applied the metadata. */
   imageOffset(): Offset;
   /** The offline and the cordoned log directories. */
@@ -90,9 +90,9 @@ export class BrokerRegistration {
   #epoch: Offset = -1;
   #wasUnfenced = false;
   /** Whether a controller responded to the last registration. */
-  #gotResponse = false;
+  #hasResponse = false;
   #timer: Timer | null = null;
-  #asking = false;
+  #isRequestInFlight = false;
   /** The broker asks to stay fenced until it is ready. */
   #isReady = false;
   /**
@@ -109,11 +109,11 @@ export class BrokerRegistration {
   #reportedError = 0;
   /** The controller no longer knows the epoch. */
   #isStale = false;
-  #registrationLimit: Timer | null = null;
-  #leaveLimit: Timer | null = null;
-  #left: (() => void) | null = null;
+  #registrationTimer: Timer | null = null;
+  #shutdownTimer: Timer | null = null;
+  #onShutdownComplete: (() => void) | null = null;
   #silenceMs = 0;
-  #leaveEndMs = 0;
+  #shutdownDeadlineMs = 0;
 
   constructor(options: BrokerRegistrationOptions) {
     this.#options = options;
@@ -132,17 +132,17 @@ export class BrokerRegistration {
 
   start(): void {
     this.#phase = 'registering';
-    this.#limitRegistration();
+    this.#startRegistrationTimer();
     const { controllerEndpoints } = this.#options;
     if (controllerEndpoints === null) this.#registerBroker();
     else this.#registerController(controllerEndpoints);
   }
 
-  #limitRegistration(): void {
+  #startRegistrationTimer(): void {
     const { clock, registrationTimeoutMs, waitsForController } = this.#options;
-    this.#registrationLimit = clock.schedule(registrationTimeoutMs, () => {
-      if (waitsForController && !this.#gotResponse) this.#limitRegistration();
-      else this.#refused(`no controller accepted its registration within ${registrationTimeoutMs} ms`);
+    this.#registrationTimer = clock.schedule(registrationTimeoutMs, () => {
+      if (waitsForController && !this.#hasResponse) this.#startRegistrationTimer();
+      else this.#onRejected(`no controller accepted its registration within ${registrationTimeoutMs} ms`);
     });
   }
 
@@ -169,7 +169,7 @@ export class BrokerRegistration {
   }
 
   #heartbeatNow(): void {
-    if (this.#phase === 'running' && !this.#asking) this.#heartbeatIn(0);
+    if (this.#phase === 'running' && !this.#isRequestInFlight) this.#scheduleHeartbeat(0);
   }
 
   /**
@@ -190,10 +190,10 @@ export class BrokerRegistration {
       if (this.#hasNewCordons()) this.#heartbeatNow();
       return true;
     }
-    this.#becameStale(
+    this.#markStale(
       isKnown ? 'its log directories are missing from the cluster metadata' : 'it is missing from the cluster metadata',
     );
-    if (!this.#asking) this.#later(0, () => this.#registerBroker());
+    if (!this.#isRequestInFlight) this.#schedule(0, () => this.#registerBroker());
     return true;
   }
 
@@ -209,24 +209,24 @@ export class BrokerRegistration {
       done();
       return;
     }
-    this.#left = done;
+    this.#onShutdownComplete = done;
     this.#silenceMs = silenceMs;
-    this.#leaveEndMs = this.#options.clock.monotonicMs() + longestLeaveMs;
+    this.#shutdownDeadlineMs = this.#options.clock.monotonicMs() + longestLeaveMs;
     this.#resetShutdownTimeout();
-    if (!this.#asking) this.#heartbeatIn(0);
+    if (!this.#isRequestInFlight) this.#scheduleHeartbeat(0);
   }
 
   close(): void {
     this.#phase = 'gone';
-    for (const timer of [this.#timer, this.#registrationLimit, this.#leaveLimit]) timer?.cancel();
+    for (const timer of [this.#timer, this.#registrationTimer, this.#shutdownTimer]) timer?.cancel();
     this.#timer = null;
   }
 
   #resetShutdownTimeout(): void {
-    this.#leaveLimit?.cancel();
+    this.#shutdownTimer?.cancel();
     const { clock } = this.#options;
-    const leftMs = Math.max(0, this.#leaveEndMs - clock.monotonicMs());
-    this.#leaveLimit = clock.schedule(Math.min(this.#silenceMs, leftMs), () => this.#finish());
+    const remainingMs = Math.max(0, this.#shutdownDeadlineMs - clock.monotonicMs());
+    this.#shutdownTimer = clock.schedule(Math.min(this.#silenceMs, remainingMs), () => this.#finish());
   }
 
   #onlineLogDirs(): DirectoryId[] {
@@ -236,11 +236,11 @@ export class BrokerRegistration {
 
   #registerController(endpoints: readonly Endpoint[]): void {
     const request = controllerRegistrationRequest({ ...this.#options, endpoints });
-    this.#ask(keys.controllerRegistration, request, (response) => {
+    this.#send(keys.controllerRegistration, request, (response) => {
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? -1;
       // Older metadata.versions do not support controller registration.
       if (code === 0 || code === errorCode.UNSUPPORTED_VERSION) this.#registerBroker();
-      else this.#later(registrationRetryMs, () => this.#registerController(endpoints));
+      else this.#schedule(registrationRetryMs, () => this.#registerController(endpoints));
     });
   }
 
@@ -257,17 +257,17 @@ export class BrokerRegistration {
       logDirs: this.#onlineLogDirs(),
       previousBrokerEpoch: BigInt(this.#options.previousBrokerEpoch),
     };
-    this.#ask(keys.brokerRegistration, request, (response) => {
-      this.#registered(response as BrokerRegistrationResponse | null);
+    this.#send(keys.brokerRegistration, request, (response) => {
+      this.#onRegistrationResponse(response as BrokerRegistrationResponse | null);
     });
   }
 
-  #registered(response: BrokerRegistrationResponse | null): void {
+  #onRegistrationResponse(response: BrokerRegistrationResponse | null): void {
     const { logger } = this.#options;
-    this.#gotResponse = response !== null;
+    this.#hasResponse = response !== null;
     const code = response?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
     if (response !== null && code === 0) {
-      this.#registrationLimit?.cancel();
+      this.#registrationTimer?.cancel();
       this.#epoch = Number(response.brokerEpoch);
       this.#isStale = false;
       this.#reportedError = 0;
@@ -277,22 +277,22 @@ export class BrokerRegistration {
       return;
     }
     if (code === errorCode.INCONSISTENT_CLUSTER_ID || code === errorCode.UNSUPPORTED_VERSION) {
-      this.#refused(errorName(code) ?? String(code));
+      this.#onRejected(errorName(code) ?? String(code));
       return;
     }
-    if (code !== this.#reportedError) logger.info({ error: errorName(code) }, this.#waitsFor(code));
+    if (code !== this.#reportedError) logger.info({ error: errorName(code) }, this.#waitReason(code));
     this.#reportedError = code;
     // With very many partitions, the controller does one part of the registration for each request.
     const isPartlyDone = response?.errorCode === errorCode.REQUEST_TIMED_OUT;
-    this.#later(isPartlyDone ? eagerIntervalMs : registrationRetryMs, () => this.#registerBroker());
+    this.#schedule(isPartlyDone ? eagerIntervalMs : registrationRetryMs, () => this.#registerBroker());
   }
 
-  #waitsFor(code: number): string {
+  #waitReason(code: number): string {
     if (code !== errorCode.DUPLICATE_BROKER_REGISTRATION) return 'retrying broker registration';
     return `another process is still registered as broker ${this.#options.nodeId}: waiting for its session to expire`;
   }
 
-  #refused(reason: string): void {
+  #onRejected(reason: string): void {
     this.close();
     this.#options.refused(reason);
   }
@@ -301,11 +301,11 @@ export class BrokerRegistration {
     const { heartbeatIntervalMs, mayHeartbeat } = this.#options;
     const isHung = this.#options.impairedLogDirs?.().some(({ condition }) => condition === directoryCondition.hung);
     if (!mayHeartbeat() && isHung !== true) {
-      this.#heartbeatIn(heartbeatIntervalMs);
+      this.#scheduleHeartbeat(heartbeatIntervalMs);
       return;
     }
     const request = (version: number): object => this.#heartbeatRequest(version);
-    this.#ask(keys.heartbeat, request, (response) =>
+    this.#send(keys.heartbeat, request, (response) =>
       this.#onHeartbeatResponse(response as BrokerHeartbeatResponse | null),
     );
   }
@@ -343,20 +343,20 @@ export class BrokerRegistration {
         this.#finish();
         return;
       }
-      if (!this.#isStale) this.#becameStale('the controller no longer has its registration');
+      if (!this.#isStale) this.#markStale('the controller no longer has its registration');
       this.#registerBroker();
       return;
     }
     if (response === null || code !== 0) {
       this.#contact.failed(this.#options.clock.monotonicMs());
-      this.#heartbeatIn(Math.min(registrationRetryMs, heartbeatIntervalMs));
+      this.#scheduleHeartbeat(Math.min(registrationRetryMs, heartbeatIntervalMs));
       return;
     }
     this.#contact.onResponse();
     if (this.#phase === 'leaving') {
       this.#resetShutdownTimeout();
       if (response.shouldShutDown) this.#finish();
-      else this.#heartbeatIn(eagerIntervalMs);
+      else this.#scheduleHeartbeat(eagerIntervalMs);
       return;
     }
     if (!response.isFenced && !this.#wasUnfenced) {
@@ -365,10 +365,10 @@ export class BrokerRegistration {
     }
     // Changes since the last heartbeat are sent at once.
     const isAwaited = response.isFenced === this.#isReady && !this.#reportedStuck;
-    if (this.#hasUnreportedChanges()) this.#heartbeatIn(0);
-    else if (isAwaited) this.#heartbeatIn(Math.min(eagerIntervalMs, heartbeatIntervalMs));
-    else if (this.#reportedSilent.length > 0) this.#heartbeatIn(Math.min(witnessIntervalMs, heartbeatIntervalMs));
-    else this.#heartbeatIn(heartbeatIntervalMs);
+    if (this.#hasUnreportedChanges()) this.#scheduleHeartbeat(0);
+    else if (isAwaited) this.#scheduleHeartbeat(Math.min(eagerIntervalMs, heartbeatIntervalMs));
+    else if (this.#reportedSilent.length > 0) this.#scheduleHeartbeat(Math.min(witnessIntervalMs, heartbeatIntervalMs));
+    else this.#scheduleHeartbeat(heartbeatIntervalMs);
   }
 
   #hasUnreportedChanges(): boolean {
@@ -386,33 +386,33 @@ export class BrokerRegistration {
     return !sameList(this.#options.cordonedLogDirs(), this.#reportedCordoned);
   }
 
-  #becameStale(reason: string): void {
+  #markStale(reason: string): void {
     this.#isStale = true;
     this.#options.logger.warn({ epoch: this.#epoch, reason }, 're-registering this broker');
   }
 
-  #heartbeatIn(delayMs: number): void {
-    this.#later(delayMs, () => this.#heartbeat());
+  #scheduleHeartbeat(delayMs: number): void {
+    this.#schedule(delayMs, () => this.#heartbeat());
   }
 
   #finish(): void {
     this.close();
-    const left = this.#left;
-    this.#left = null;
+    const left = this.#onShutdownComplete;
+    this.#onShutdownComplete = null;
     left?.();
   }
 
   /** Sends one request at a time; responses that come after `close` are ignored. */
-  #ask(apiKey: number, request: Parameters<Ask>[1], onResponse: (response: object | null) => void): void {
-    this.#asking = true;
+  #send(apiKey: number, request: Parameters<SendRequest>[1], onResponse: (response: object | null) => void): void {
+    this.#isRequestInFlight = true;
     this.#options.ask(apiKey, request, (response) => {
-      this.#asking = false;
+      this.#isRequestInFlight = false;
       if (this.#phase === 'gone') return;
       onResponse(response);
     });
   }
 
-  #later(delayMs: number, fire: () => void): void {
+  #schedule(delayMs: number, fire: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#options.clock.schedule(delayMs, () => {
       this.#timer = null;

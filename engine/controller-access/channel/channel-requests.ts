@@ -6,16 +6,16 @@ import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import type { ChannelOutcome, ChannelRequest } from './controller-channel.ts';
-import { envelopeVersion, type ForwardedRequest, openEnvelopeResponse, sealEnvelope } from './envelope.ts';
+import { envelopeVersion, type ForwardedRequest, unwrapEnvelopeResponse, wrapInEnvelope } from './envelope.ts';
 
 /** The in-process controller, called as if through its listener. */
-export interface OwnController {
+export interface LocalController {
   isActive(): boolean;
   handle(apiKey: number, version: number, body: Uint8Array, context: RequestContext, respond: RespondWithBody): void;
 }
 
 /** A node without a controller. */
-export const noController: OwnController = {
+export const noController: LocalController = {
   isActive: () => false,
   handle: (_apiKey, _version, _body, _context, respond) => respond(null),
 };
@@ -33,7 +33,7 @@ export interface BrokerRequest {
   done(outcome: ChannelOutcome): void;
 }
 
-export function brokerRequest(own: OwnController, request: BrokerRequest): ChannelRequest {
+export function brokerRequest(own: LocalController, request: BrokerRequest): ChannelRequest {
   const { apiKey: key, maxVersion, context, response } = request;
   return {
     ...request,
@@ -47,7 +47,7 @@ export function brokerRequest(own: OwnController, request: BrokerRequest): Chann
 
 /** Forwards a client's request, in an Envelope if the controller is remote. `done` gets the unwrapped response. */
 export function clientRequest(
-  own: OwnController,
+  own: LocalController,
   request: ForwardedRequest & { readonly context: RequestContext },
   response: MessageCodec,
   timeoutMs: number,
@@ -60,18 +60,18 @@ export function clientRequest(
     maxVersion: envelopeVersion,
     bytes: body.length,
     timeoutMs,
-    encode: () => sealEnvelope(request),
+    encode: () => wrapInEnvelope(request),
     askOwn: (respond) => own.handle(key, version, body, request.context, (response) => respond(version, response)),
     isMisdirected: (_version, result, isOwn) => {
       if (isOwn) return !own.isActive() && isNotControllerResponse(response, version, result);
-      return openEnvelopeResponse(result, key, version).errorCode === errorCode.NOT_CONTROLLER;
+      return unwrapEnvelopeResponse(result, key, version).errorCode === errorCode.NOT_CONTROLLER;
     },
     done: (outcome) => {
       if (outcome.kind !== 'response' || outcome.isOwn) {
         done(outcome);
         return;
       }
-      const opened = openEnvelopeResponse(outcome.body, key, version);
+      const opened = unwrapEnvelopeResponse(outcome.body, key, version);
       if (opened.body === null) done({ kind: 'failed', errorCode: opened.errorCode });
       else done({ kind: 'response', version, body: opened.body, isOwn: false });
     },

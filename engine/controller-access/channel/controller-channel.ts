@@ -125,7 +125,7 @@ export class ControllerChannel {
     if (this.#isClosed || this.#pending.size === 0 || this.#backoff.isWaiting) return;
     if (this.#options.isOwnActive()) {
       this.#disconnect();
-      for (const pending of this.#pending) if (!pending.isSent) this.#askOwn(pending);
+      for (const pending of this.#pending) if (!pending.isSent) this.#sendLocally(pending);
       return;
     }
     const connection = this.#connectionToLeader();
@@ -168,14 +168,14 @@ export class ControllerChannel {
       this.#finish(pending, { kind: 'unsupported' });
       return;
     }
-    const attempt = this.#attempted(pending);
+    const attempt = this.#beginAttempt(pending);
     this.#inFlight += 1;
-    const leftMs = Math.max(1, pending.deadlineMs - this.#options.clock.monotonicMs());
+    const remainingMs = Math.max(1, pending.deadlineMs - this.#options.clock.monotonicMs());
     connection.rpc.send(
       request.apiKey,
       version,
       request.encode(version),
-      Math.min(limits.attemptMs, leftMs),
+      Math.min(limits.attemptMs, remainingMs),
       (body) => {
         // Requests on an abandoned connection no longer count as in flight.
         if (this.#connection !== connection) return;
@@ -186,15 +186,15 @@ export class ControllerChannel {
     );
   }
 
-  #askOwn(pending: Pending): void {
-    const attempt = this.#attempted(pending);
+  #sendLocally(pending: Pending): void {
+    const attempt = this.#beginAttempt(pending);
     pending.request.askOwn((version, body) => {
       if (body !== null) this.#onResponse(pending, attempt, version, body, true);
       else if (attempt === pending.attempt) this.#finish(pending, { kind: 'malformed' });
     });
   }
 
-  #attempted(pending: Pending): number {
+  #beginAttempt(pending: Pending): number {
     pending.isSent = true;
     pending.attempt += 1;
     return pending.attempt;

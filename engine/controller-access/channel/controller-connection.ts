@@ -1,9 +1,9 @@
 import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import type { RequestSender } from '../../base/request-sender.ts';
 import {
-  askApiVersions,
   highestCommonVersion,
   namedSoftwareVersion,
+  requestApiVersions,
   type ServedRanges,
   servedRanges,
 } from '../../rpc/api-versions.ts';
@@ -40,7 +40,7 @@ export class ControllerConnection {
 
   /** Sends ApiVersions to the controller. `done` gets false on failure. */
   negotiate(done: (isDone: boolean) => void): void {
-    askApiVersions(this.rpc, namedSoftwareVersion, this.#softwareVersion, limits.apiVersionsMs, (response) => {
+    requestApiVersions(this.rpc, namedSoftwareVersion, this.#softwareVersion, limits.apiVersionsMs, (response) => {
       this.#ranges = response === null ? null : servedRanges(response);
       done(this.isReady);
     });

@@ -5,7 +5,7 @@ import type { Logger } from '../../base/logger.ts';
  * an observer keeps its last known leader until it learns of another.
  */
 export class ControllerContact {
-  readonly #limitMs: number;
+  readonly #timeoutMs: number;
   readonly #logger: Logger;
   /** The monotonic time of the first of the consecutive heartbeat failures. */
   #failingSinceMs: number | null = null;
@@ -13,7 +13,7 @@ export class ControllerContact {
 
   /** Failures that last less than `limitMs` are attributed to an election. */
   constructor(limitMs: number, logger: Logger) {
-    this.#limitMs = limitMs;
+    this.#timeoutMs = limitMs;
     this.#logger = logger;
   }
 
@@ -30,7 +30,7 @@ export class ControllerContact {
   failed(nowMs: number): void {
     this.#failingSinceMs ??= nowMs;
     const ms = Math.round(nowMs - this.#failingSinceMs);
-    if (this.#isLost || ms < this.#limitMs) return;
+    if (this.#isLost || ms < this.#timeoutMs) return;
     this.#isLost = true;
     this.#logger.warn({ ms }, 'this broker cannot reach an active controller: topics and leaders cannot change');
   }

@@ -6,7 +6,7 @@ import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
 import { silentHostsFeature } from '../../protocol/silent-hosts.ts';
-import type { Ask } from './to-controller.ts';
+import type { SendRequest } from './controller-client.ts';
 
 export interface ControllerRegistrationOptions {
   readonly nodeId: NodeId;
@@ -16,7 +16,7 @@ export interface ControllerRegistrationOptions {
   readonly features: readonly SupportedRange[];
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly ask: Ask;
+  readonly ask: SendRequest;
 }
 
 export function controllerRegistrationRequest({
@@ -36,7 +36,7 @@ const retryMs = 100;
 export class ControllerRegistration {
   readonly #options: ControllerRegistrationOptions;
   #timer: Timer | null = null;
-  #isAsking = false;
+  #isRequestInFlight = false;
   #isClosed = false;
 
   constructor(options: ControllerRegistrationOptions) {
@@ -48,7 +48,7 @@ export class ControllerRegistration {
     if (own?.incarnationId === this.#options.incarnationId) {
       this.#timer?.cancel();
       this.#timer = null;
-    } else if (!this.#isAsking && this.#timer === null) this.#register();
+    } else if (!this.#isRequestInFlight && this.#timer === null) this.#register();
   }
 
   close(): void {
@@ -59,17 +59,17 @@ export class ControllerRegistration {
   #register(): void {
     const { ask, logger } = this.#options;
     if (this.#isClosed) return;
-    this.#isAsking = true;
+    this.#isRequestInFlight = true;
     ask(apiKey.ControllerRegistration, controllerRegistrationRequest(this.#options), (response) => {
-      this.#isAsking = false;
+      this.#isRequestInFlight = false;
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (code === errorCode.NONE) return;
       logger.info({ error: errorName(code) }, 'retrying controller registration');
-      this.#later();
+      this.#scheduleRetry();
     });
   }
 
-  #later(): void {
+  #scheduleRetry(): void {
     if (this.#isClosed) return;
     this.#timer = this.#options.clock.schedule(retryMs, () => {
       this.#timer = null;

@@ -3,10 +3,10 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { ownIdentity } from '../../security/identity.ts';
-import type { OwnController } from './channel-requests.ts';
+import type { LocalController } from './channel-requests.ts';
 import { ControllerChannel, type ControllerNode } from './controller-channel.ts';
+import { ControllerClient } from './controller-client.ts';
 import type { RpcConnection } from './controller-connection.ts';
-import { ToController } from './to-controller.ts';
 
 export interface ControllerChannelsOptions {
   readonly nodeId: NodeId;
@@ -16,7 +16,7 @@ export interface ControllerChannelsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly own: OwnController;
+  readonly own: LocalController;
   /** The leader of the quorum as far as this node knows, -1 for none. */
   leaderId(): NodeId;
   /** The address of a controller; undefined if it is not known (yet). */
@@ -26,7 +26,7 @@ export interface ControllerChannelsOptions {
 }
 
 /** Creates a broker's channels to the active controller. Each has its own connection, which is opened on first use. */
-export function createControllerChannels(options: ControllerChannelsOptions): ToController {
+export function createControllerChannels(options: ControllerChannelsOptions): ControllerClient {
   const { nodeId, sessionTimeoutMs, clock, logger, own } = options;
   const channel = (purpose: string): ControllerChannel =>
     new ControllerChannel({
@@ -36,7 +36,7 @@ export function createControllerChannels(options: ControllerChannelsOptions): To
       isOwnActive: () => own.isActive(),
       connect: (node) => options.connect(node, `broker-${nodeId}-${purpose}`),
     });
-  return new ToController({
+  return new ControllerClient({
     heartbeats: channel('heartbeat'),
     forwarding: channel('forwarding'),
     replication: channel('alter-partition'),

@@ -59,7 +59,7 @@ export class DirectoryAssignments {
   }
 
   start(): void {
-    this.later();
+    this.scheduleScan();
   }
 
   close(): void {
@@ -72,11 +72,11 @@ export class DirectoryAssignments {
     this.urgent.add(row);
   }
 
-  private later(): void {
+  private scheduleScan(): void {
     if (this.isClosed) return;
     this.timer = this.options.clock.schedule(limits.intervalMs, () => {
       const found = this.scan();
-      if (found.size === 0) this.later();
+      if (found.size === 0) this.scheduleScan();
       else this.sendAssignments(found);
     });
   }
@@ -126,10 +126,10 @@ export class DirectoryAssignments {
     const { metadata, nodeId, directoryIds } = this.options;
     const { partitions } = metadata;
     const isWaiting = partitions.leader(row) === noLeader && isDirectoryGone(partitions, row, nodeId, directoryIds);
-    return isWaiting ? this.successor(row) : this.placeOf(row);
+    return isWaiting ? this.successor(row) : this.directoryToReport(row);
   }
 
-  private placeOf(row: PartitionRow): DirectoryId | undefined {
+  private directoryToReport(row: PartitionRow): DirectoryId | undefined {
     const { runtime } = this.options.metadata;
     // A log that is being moved is reported in its new directory once the future log has caught up: the switch happens
     // after the controller knows.
@@ -143,9 +143,9 @@ export class DirectoryAssignments {
     const { metadata, nodeId, directoryIds } = this.options;
     const { partitions, runtime } = metadata;
     if (!areOtherReplicasLost(partitions, row, nodeId))
-      return runtime.logEndOffset(row) > 0 ? this.placeOf(row) : undefined;
+      return runtime.logEndOffset(row) > 0 ? this.directoryToReport(row) : undefined;
     // No other replica has the records, so this replica resumes with whatever data it has.
-    return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.placeOf(row);
+    return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.directoryToReport(row);
   }
 
   private sendAssignments(found: Assignments): void {
@@ -164,7 +164,7 @@ export class DirectoryAssignments {
       const code = codeOf(body);
       if (code !== 0)
         logger.info({ error: code }, 'the controller did not accept the replica directory assignments; retrying');
-      this.later();
+      this.scheduleScan();
     });
   }
 }

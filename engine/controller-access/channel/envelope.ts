@@ -33,7 +33,7 @@ const principalVersion = 0;
 const loopback = Uint8Array.of(127, 0, 0, 1);
 
 /** The body of an Envelope around a request. */
-export function sealEnvelope({ apiKey, version, clientId, identity, body }: ForwardedRequest): Uint8Array {
+export function wrapInEnvelope({ apiKey, version, clientId, identity, body }: ForwardedRequest): Uint8Array {
   const inner = new Writer();
   const told = clientId !== null && isWritable(clientId) ? clientId : null;
   const header = { requestApiKey: apiKey, requestApiVersion: version, correlationId, clientId: told };
@@ -49,14 +49,14 @@ export function sealEnvelope({ apiKey, version, clientId, identity, body }: Forw
   return writer.toBytes();
 }
 
-export interface OpenedEnvelope {
+export interface UnwrappedEnvelope {
   readonly errorCode: number;
   /** The response's body without header, if the code is 0. */
   readonly body: Uint8Array | null;
 }
 
 /** Unwraps an Envelope response. A malformed response would be useless to the client too. */
-export function openEnvelopeResponse(bytes: Uint8Array, apiKey: number, version: number): OpenedEnvelope {
+export function unwrapEnvelopeResponse(bytes: Uint8Array, apiKey: number, version: number): UnwrappedEnvelope {
   try {
     const response = decodeEnvelopeResponse(new Reader(bytes), envelopeVersion);
     if (response.errorCode !== errorCode.NONE || response.responseData === null) {

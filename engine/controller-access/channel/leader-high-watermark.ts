@@ -6,7 +6,7 @@ import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { metadataTopicName } from '../../quorum/partition-raft-log.ts';
 import { ownIdentity } from '../../security/identity.ts';
-import { brokerRequest, type OwnController } from './channel-requests.ts';
+import { brokerRequest, type LocalController } from './channel-requests.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 
 const version = 1;
@@ -14,7 +14,7 @@ const version = 1;
 /** Asks the quorum leader for the metadata log's high watermark. The result is null on failure. */
 export function leaderHighWatermark(
   channel: ControllerChannel,
-  own: OwnController,
+  own: LocalController,
   done: (highWatermark: Offset | null) => void,
   failed: (error: unknown) => void,
 ): void {

@@ -47,14 +47,14 @@ export function envelopeHandler(
 
 type HandlerOf = ListenerContext<unknown>['handlerOf'];
 
-interface Opened {
+interface InnerRequest {
   readonly row: ApiHandler;
   readonly request: Request;
   readonly exchange: InnerExchange;
 }
 
 /** The request in an Envelope, or the Envelope's error code. */
-function open(envelope: Request, handlerOf: HandlerOf): Opened | number {
+function open(envelope: Request, handlerOf: HandlerOf): InnerRequest | number {
   const { exchange, bodyStart, version, peer } = envelope;
   const reader = new Reader(exchange.bytes, bodyStart, exchange.end);
   const { requestData, requestPrincipal, clientHostAddress } = decodeEnvelopeRequest(reader, version);
@@ -72,7 +72,7 @@ function open(envelope: Request, handlerOf: HandlerOf): Opened | number {
   }
 }
 
-function openRequest(exchange: InnerExchange, peer: Peer, handlerOf: HandlerOf): Opened | number {
+function openRequest(exchange: InnerExchange, peer: Peer, handlerOf: HandlerOf): InnerRequest | number {
   const reader = new Reader(exchange.bytes);
   const { apiKey, version, correlationId } = readRequestHeader(reader);
   const row = handlerOf(apiKey);
@@ -86,7 +86,7 @@ function openRequest(exchange: InnerExchange, peer: Peer, handlerOf: HandlerOf):
 
 function serve(
   envelope: Request,
-  { row, request, exchange }: Opened,
+  { row, request, exchange }: InnerRequest,
   controller: Pick<Controller, 'isActive'>,
   fail: (request: Request, error: unknown) => void,
 ): void {

@@ -29,9 +29,9 @@ import { type ApiRow, apiKey, apiRow } from '../../protocol/api-table.ts';
 import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import { serveFetch, serveFetchSnapshot } from '../../quorum/network/raft-fetch-server.ts';
 import {
-  type AskedBy,
   type RaftServices,
-  type Responds,
+  type RequestOrigin,
+  type RespondToRaftRequest,
   serveBeginEpoch,
   serveEndEpoch,
   serveUpdateVoter,
@@ -44,7 +44,7 @@ import { mayDescribeTokens } from '../../security/checks/tokens.ts';
 import { quorumError, quorumOperation } from '../channel/quorum-permission.ts';
 import { envelopeHandler } from './58-envelope.ts';
 import { type ControllerServices, clusterOf, committedConfigSources } from './controller-services.ts';
-import { refusedNodes } from './refused-nodes.ts';
+import { rejectedNodeLogger } from './rejected-node-logger.ts';
 
 /** For the APIs that the controller checks and decides. */
 const toController = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
@@ -78,7 +78,7 @@ type QuorumResponse = (
 ) => Promise<Uint8Array | null>;
 
 /** An API that the quorum handles directly from the request's bytes. */
-function ofQuorum(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
+function quorumApi(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
   const handler = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
     const { version, access } = request;
     const response = quorumError(access, key, version) ?? responseOf(services, key, version, bodyOf(request).slice());
@@ -128,7 +128,7 @@ export const controllerApis: readonly Api<ControllerServices>[] = [
   { key: apiKey.Vote, authorize: clusterAction, handler: decoded(fromReplica(serveVote)) },
   { key: apiKey.BeginQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveBeginEpoch)) },
   { key: apiKey.EndQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveEndEpoch)) },
-  ofQuorum(apiKey.DescribeQuorum, ({ log }, _key, version, body) => describeQuorumApi(log, version, body)),
+  quorumApi(apiKey.DescribeQuorum, ({ log }, _key, version, body) => describeQuorumApi(log, version, body)),
   { key: apiKey.Envelope, authorize: inHandler(needs('ClusterAction', 'Cluster')), handler: envelopeHandler },
   { key: apiKey.FetchSnapshot, authorize: clusterAction, handler: decoded(fromReplica(serveFetchSnapshot)) },
   {
@@ -136,15 +136,15 @@ export const controllerApis: readonly Api<ControllerServices>[] = [
     authorize: alterCluster,
     handler: decoded(withServices(controllerView, handleDescribeControllers)),
   },
-  ofQuorum(apiKey.AddRaftVoter, changeVoters),
-  ofQuorum(apiKey.RemoveRaftVoter, changeVoters),
+  quorumApi(apiKey.AddRaftVoter, changeVoters),
+  quorumApi(apiKey.RemoveRaftVoter, changeVoters),
   { key: apiKey.UpdateRaftVoter, authorize: clusterAction, handler: decoded(fromReplica(serveUpdateVoter)) },
 ];
 
 export function controllerHandlers(services: ControllerServices, metrics: Metrics, clock: Clock): ApiHandler[] {
   return handlersOf(
     controllerApis,
-    finishedRow,
+    requireApiRow,
     services,
     {
       fail(request, error) {
@@ -154,11 +154,11 @@ export function controllerHandlers(services: ControllerServices, metrics: Metric
       responds: ({ api }, part) => metrics.countErrorsIn(api.key, part),
       longResponses: new LongResponses((next) => clock.schedule(0, next)),
     },
-    { topicName: (id) => services.image.committed.topics.get(id)?.name, refused: refusedNodes(services.logger) },
+    { topicName: (id) => services.image.committed.topics.get(id)?.name, refused: rejectedNodeLogger(services.logger) },
   );
 }
 
-function finishedRow(key: number): ApiRow {
+function requireApiRow(key: number): ApiRow {
   const found = apiRow(key);
   if (found === undefined) throw new Error(`there is no api with key ${key}`);
   return { ...found, minVersion: found.stableMinVersion, maxVersion: found.stableMaxVersion };
@@ -182,7 +182,12 @@ function controllerView({ clusterId, log, image, config }: ControllerServices): 
   return { clusterId, leaderId: log.leaderId(), controllers };
 }
 
-type Serve<Req, Res> = (services: RaftServices, request: Req, by: AskedBy, respond: Responds<Res>) => void;
+type Serve<Req, Res> = (
+  services: RaftServices,
+  request: Req,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<Res>,
+) => void;
 
 /** Serves requests that replicas of the metadata log send each other. */
 function fromReplica<Req, Res>(serve: Serve<Req, Res>): Handle<Req, Res, ControllerServices> {

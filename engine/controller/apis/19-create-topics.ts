@@ -103,7 +103,8 @@ function createTopic(context: DecisionContext, topic: CreatableTopic, topicCount
   if (named !== null) return named;
   const configs = topicConfigRecords(context, topic);
   if (isError(configs)) return configs;
-  const assignments = topic.assignments.length > 0 ? manual(context, topic) : automatic(context, topic);
+  const assignments =
+    topic.assignments.length > 0 ? manualAssignment(context, topic) : automaticAssignment(context, topic);
   if (isError(assignments)) return assignments;
   const restored = restoredTopic(topic, topicCount);
   if (restored !== null && isError(restored)) return restored;
@@ -160,7 +161,7 @@ function topicConfigRecords(context: DecisionContext, topic: CreatableTopic): re
   return changeConfigs(context, { type: configResourceType.topic, name: topic.name }, changes, true);
 }
 
-function manual(context: DecisionContext, topic: CreatableTopic): readonly (readonly NodeId[])[] | ApiError {
+function manualAssignment(context: DecisionContext, topic: CreatableTopic): readonly (readonly NodeId[])[] | ApiError {
   if (topic.replicationFactor !== -1) {
     const message = 'A manual partition assignment was specified, but replication factor was not set to -1.';
     return apiError(errorCode.INVALID_REQUEST, message);
@@ -198,7 +199,10 @@ function manual(context: DecisionContext, topic: CreatableTopic): readonly (read
   return assignments;
 }
 
-function automatic(context: DecisionContext, topic: CreatableTopic): readonly (readonly NodeId[])[] | ApiError {
+function automaticAssignment(
+  context: DecisionContext,
+  topic: CreatableTopic,
+): readonly (readonly NodeId[])[] | ApiError {
   const { replicationFactor, numPartitions } = topic;
   if (replicationFactor < -1 || replicationFactor === 0) {
     const message = 'Replication factor must be larger than 0, or -1 to use the default value.';

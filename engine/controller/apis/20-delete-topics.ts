@@ -14,7 +14,7 @@ import { tooManyMutations } from './19-create-topics.ts';
 type Response = Init<DeleteTopicsResponse>;
 type Result = Init<DeletableTopicResult>;
 
-interface Wanted {
+interface TopicRef {
   readonly name: string | null;
   readonly topicId: TopicId;
 }
@@ -23,7 +23,7 @@ interface Wanted {
  * DeleteTopics: by name, and from version 6 on (KIP-516) by name or by id, but not by both. Refused items come last.
  */
 export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequest): Decision<Response> {
-  const wanted: readonly Wanted[] =
+  const wanted: readonly TopicRef[] =
     context.version >= 6
       ? request.topics.map(({ name, topicId }) => ({ name, topicId }))
       : request.topicNames.map(byName);
@@ -34,9 +34,9 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
   const records: MetadataRecord[] = [];
   const results: Result[] = [];
   const refused: Result[] = [];
-  const given = new Map<string, { readonly item: Wanted; count: number }>();
+  const given = new Map<string, { readonly item: TopicRef; count: number }>();
   for (const item of wanted) {
-    const invalid = formError(item);
+    const invalid = topicRefError(item);
     const same = given.get(keyOf(item));
     if (invalid !== null) refused.push(result(item, invalid));
     else if (same !== undefined) same.count += 1;
@@ -75,15 +75,15 @@ export function deleteTopics(context: DecisionContext, request: DeleteTopicsRequ
   return decide(records, response([...results, ...refused]));
 }
 
-function byName(name: string): Wanted {
+function byName(name: string): TopicRef {
   return { name, topicId: zeroUuid };
 }
 
-function byId(topicId: TopicId): Wanted {
+function byId(topicId: TopicId): TopicRef {
   return { name: null, topicId };
 }
 
-function keyOf({ name, topicId }: Wanted): string {
+function keyOf({ name, topicId }: TopicRef): string {
   return name === null ? topicId : `=${name}`;
 }
 
@@ -96,17 +96,17 @@ const suppliedById = errorOf('The provided topic name maps to an ID that was alr
 const unknownId = apiError(errorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.');
 const unknownName = apiError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.');
 
-function formError({ name, topicId }: Wanted): ApiError | null {
+function topicRefError({ name, topicId }: TopicRef): ApiError | null {
   if (name === null) return topicId === zeroUuid ? neither : null;
   return topicId === zeroUuid ? null : both;
 }
 
-function find(context: DecisionContext, { name, topicId }: Wanted): TopicState | ApiError {
+function find(context: DecisionContext, { name, topicId }: TopicRef): TopicState | ApiError {
   if (name === null) return context.image.topicById(topicId) ?? unknownId;
   return context.image.topicByName(name) ?? unknownName;
 }
 
-function result({ name, topicId }: Wanted, { errorCode, errorMessage }: ApiError): Result {
+function result({ name, topicId }: TopicRef, { errorCode, errorMessage }: ApiError): Result {
   return { name, topicId, errorCode, errorMessage };
 }
 

@@ -75,18 +75,18 @@ class Elector {
       return apiError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, `No such partition as ${name}-${index}`);
     }
     const isPreferred = this.#election === 'preferred';
-    const unavailable = plainError(
+    const unavailable = defaultError(
       isPreferred ? errorCode.PREFERRED_LEADER_NOT_AVAILABLE : errorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
     );
     // A fenced broker remains the leader if it has the only replica, so there is no other candidate.
     if (this.changer.context.image.broker(partition.leader)?.fenced === true) return unavailable;
     const isThere = isPreferred ? partition.leader === partition.replicas[0] : partition.leader !== noLeader;
-    if (isThere) return plainError(errorCode.ELECTION_NOT_NEEDED);
+    if (isThere) return defaultError(errorCode.ELECTION_NOT_NEEDED);
     return this.changer.change(topicId, index, { election: this.#election }) === null ? unavailable : noError;
   }
 }
 
-function plainError(code: number): ApiError {
+function defaultError(code: number): ApiError {
   return apiError(code, errorMessage(code));
 }
 
@@ -101,7 +101,7 @@ export function refuseElectLeaders(
   _message: string | null,
   version: number,
 ): Response {
-  const refused = plainError(code);
+  const refused = defaultError(code);
   const replicaElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) => ({
     topic,
     partitionResult: partitions.map((index) => resultOf(index, refused)),

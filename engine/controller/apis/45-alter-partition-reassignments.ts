@@ -56,14 +56,14 @@ function reassign(
   if (partition === undefined) return unknown(`Unable to find partition ${name}:${wanted.partitionIndex}.`);
   const target =
     wanted.replicas === null
-      ? cancelled(context, topic.id, `${name}:${wanted.partitionIndex}`, partition)
-      : reassigned(context, name, partition, wanted.replicas, request.allowReplicationFactorChange);
+      ? cancellationTarget(context, topic.id, `${name}:${wanted.partitionIndex}`, partition)
+      : reassignmentTarget(context, name, partition, wanted.replicas, request.allowReplicationFactorChange);
   if (isError(target)) return target;
   changer.change(topic.id, wanted.partitionIndex, target);
   return noError;
 }
 
-function cancelled(
+function cancellationTarget(
   context: DecisionContext,
   topicId: TopicId,
   title: string,
@@ -79,7 +79,7 @@ function cancelled(
   return { replicas, isr, removingReplicas: [], addingReplicas: [], election };
 }
 
-function reassigned(
+function reassignmentTarget(
   context: DecisionContext,
   topic: string,
   partition: PartitionState,

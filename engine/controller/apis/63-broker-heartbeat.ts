@@ -41,7 +41,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
   const changer = new PartitionChanger(context);
   changeMode(changer, broker, mode);
   if (
-    changer.isPart &&
+    changer.isPartial &&
     request.wantShutDown &&
     broker.inControlledShutdown &&
     isLargeClusterStopped(context, broker.id)
@@ -53,12 +53,12 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     brokerId: broker.id,
     epoch: broker.epoch,
     metadataOffset: Number(request.currentMetadataOffset),
-    is: changer.isPart ? 'here' : contactOf[mode],
+    is: changer.isPartial ? 'here' : contactOf[mode],
     ...(silentHosts.length > 0 ? { silentHosts } : {}),
     ...(impairedLogDirs.length > 0 ? { impairedLogDirs } : {}),
   };
   // After a partial decision the broker keeps its state, and its next heartbeat triggers the next part.
-  const reached = changer.isPart ? modeOf(broker) : mode;
+  const reached = changer.isPartial ? modeOf(broker) : mode;
   const response = {
     throttleTimeMs: 0,
     errorCode: 0,
@@ -71,7 +71,7 @@ export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbe
     atomic: false,
     response,
     contact,
-    needsElections: changer.isPart && mode === 'unfenced',
+    needsElections: changer.isPartial && mode === 'unfenced',
   };
 }
 
@@ -120,7 +120,7 @@ function nextMode(
       if (!request.wantShutDown) return 'unfenced';
       return hasLeaderships(context, broker.id) ? 'controlled-shutdown' : 'shutdown-now';
     default:
-      return isForgotten(context, broker) ? 'shutdown-now' : 'controlled-shutdown';
+      return isShutdownPropagated(context, broker) ? 'shutdown-now' : 'controlled-shutdown';
   }
 }
 
@@ -138,7 +138,7 @@ function hasNoDirectory({ logDirs }: BrokerState, { offlineLogDirs }: BrokerHear
 }
 
 /** Whether every active broker knows the new leaders, so that none sends clients to this broker any more. */
-function isForgotten({ sessions, image }: DecisionContext, { id }: BrokerState): boolean {
+function isShutdownPropagated({ sessions, image }: DecisionContext, { id }: BrokerState): boolean {
   const offset = sessions.shutdownOffset(id);
   return offset !== -1 && offset <= sessions.lowestActiveOffset(image);
 }

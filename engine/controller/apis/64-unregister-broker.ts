@@ -23,7 +23,7 @@ export function decideUnregisterBroker(
   const changer = new PartitionChanger(context);
   unregisterBroker(changer, broker);
   // After a partial decision, the client's retry triggers the next part.
-  const code = changer.isPart ? errorCode.REQUEST_TIMED_OUT : 0;
+  const code = changer.isPartial ? errorCode.REQUEST_TIMED_OUT : 0;
   return {
     records: changer.records,
     atomic: false,

@@ -37,7 +37,7 @@ export function assignReplicasToDirs(
       })),
     })),
   }));
-  for (const { topics } of directories) leaveOffline(changer, broker, topics);
+  for (const { topics } of directories) handleOfflineReplicas(changer, broker, topics);
   const response = { throttleTimeMs: 0, errorCode: 0, directories };
   return { records: changer.records, atomic: false, response };
 }
@@ -67,7 +67,7 @@ interface AssignedTopic {
 }
 
 /** Removes replicas that turn out to be in an offline directory from leadership and the ISR. */
-function leaveOffline(changer: PartitionChanger, broker: BrokerState, topics: readonly AssignedTopic[]): void {
+function handleOfflineReplicas(changer: PartitionChanger, broker: BrokerState, topics: readonly AssignedTopic[]): void {
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) {
       const partition = errorCode === 0 ? changer.partition(topicId, partitionIndex) : undefined;

@@ -15,7 +15,7 @@ import { claimedMember } from './membership.ts';
 import { assignmentOf } from './partition-sets.ts';
 import { isRejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
-import { cancelTimer, fenceTimer, keepSession } from './steps.ts';
+import { cancelTimer, fenceTimer, renewSession } from './steps.ts';
 import { targetOf } from './targets.ts';
 
 /** Calls of the classic protocol. Their members may belong to a group of the consumer protocol. */
@@ -57,7 +57,7 @@ function classicHeartbeat(context: GroupContext, served: ServedGroup, request: H
   const respond = (code: number): void => context.respond(waiter, 'heartbeat', { errorCode: code });
   if (typeof member === 'number') return respond(member);
   if (member.epoch !== request.generationId) return respond(errorCode.ILLEGAL_GENERATION);
-  keepSession(context, served, member.id);
+  renewSession(context, served, member.id);
   if (!mustJoin(served, member)) return respond(0);
   awaitJoin(context, served, member);
   respond(errorCode.REBALANCE_IN_PROGRESS);
@@ -100,7 +100,7 @@ function classicSync(context: GroupContext, served: ServedGroup, request: SyncGr
     return refuse(errorCode.REBALANCE_IN_PROGRESS);
   }
   cancelTimer(context, served, member.id, 'sync');
-  keepSession(context, served, member.id);
+  renewSession(context, served, member.id);
   const version = readSubscription(protocol?.metadata ?? emptyBytes, context.topics)?.version ?? 0;
   const assignment = writeAssignment(assignmentOf(member.assigned), version, context.topics);
   context.respond(waiter, 'syncGroup', { protocolType, protocolName, assignment });

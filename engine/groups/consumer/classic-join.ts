@@ -6,8 +6,8 @@ import type { GroupCaller } from '../../protocol/group-calls.ts';
 import type { BatchedGroup } from '../batched-group.ts';
 import { bytesOf } from '../classic-group.ts';
 import { decide } from '../decisions.ts';
-import { writeEnd } from '../deletion.ts';
-import { joinFault, joinGroup, knownIdSince, recordOfNew, withoutRepetition } from '../join.ts';
+import { writeGroupDeletion } from '../deletion.ts';
+import { distinctProtocols, joinFault, joinGroup, knownIdSince, newGroupRecord } from '../join.ts';
 import { groupOfType } from '../lookup.ts';
 import { consumerProtocolType } from '../subscribed-topics.ts';
 import type { GroupContext } from '../types.ts';
@@ -17,10 +17,10 @@ import { type ClassicMembership, type ConsumerMember, isSameMetadata, newMember 
 import { claimedMember, joinAsInstance } from './membership.ts';
 import { isRejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
-import { cancelTimer, fenceTimer, keepSession, reconcileMember, stepForward } from './steps.ts';
+import { advanceMember, cancelTimer, fenceTimer, reconcileMember, renewSession } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
 
-interface Joined {
+interface JoinOutcome {
   readonly member: ConsumerMember;
   /** This member's join downgrades the group to the classic protocol. */
   readonly isDowngrade: boolean;
@@ -41,7 +41,7 @@ export function classicJoin(
     return null;
   };
   // The request's bytes are in memory that will be reused.
-  const protocols = withoutRepetition(asked).map((protocol) => ({ ...protocol, unknownTaggedFields: [] }));
+  const protocols = distinctProtocols(asked).map((protocol) => ({ ...protocol, unknownTaggedFields: [] }));
   const request = { ...asked, protocols };
   const isTooLarge = bytesOf(protocols) > groupLimits.memberBytes;
   const fault = isTooLarge ? errorCode.INVALID_REQUEST : joinFault(context, request, caller);
@@ -54,8 +54,8 @@ export function classicJoin(
       const { group } = batched;
       if (group.members.size === 0 && batched.givesWayToClassic) {
         if (request.memberId !== '') return refuse(errorCode.UNKNOWN_MEMBER_ID, request.memberId);
-        writeEnd(context, batched);
-        batched.write(recordOfNew(context, group.id));
+        writeGroupDeletion(context, batched);
+        batched.write(newGroupRecord(context, group.id));
         return () => joinGroup(context, request, caller, waiter);
       }
       const served = groupOfType<ServedGroup>(context, 'consumer', group.id);
@@ -97,7 +97,7 @@ function join(
   request: JoinGroupRequest,
   caller: GroupCaller,
   isNew: boolean,
-): Joined | number {
+): JoinOutcome | number {
   const { group } = served;
   const { memberId, groupInstanceId: instanceId } = request;
   const subscription = readSubscription(request.protocols[0]!.metadata, context.topics);
@@ -112,10 +112,10 @@ function join(
   if (isRejection(change)) return change.errorCode;
   const step = { isSubscriptionNew: change.isNew, owned: subscription.owned };
   if (!downgrades) {
-    const member = stepForward(context, served, memberId, step);
+    const member = advanceMember(context, served, memberId, step);
     if (isRejection(member)) return member.errorCode;
     // Start the session even if the response is late, because the client may never send another request.
-    keepSession(context, served, memberId);
+    renewSession(context, served, memberId);
     return { member, isDowngrade: false };
   }
   // If the target assignment is outdated, the classic group's members will compute a new one.
@@ -161,7 +161,7 @@ function requestedMetadata(
 function finish(
   context: GroupContext,
   served: ServedGroup,
-  { member, isDowngrade }: Joined,
+  { member, isDowngrade }: JoinOutcome,
   request: JoinGroupRequest,
   waiter: Waiter,
 ): void {

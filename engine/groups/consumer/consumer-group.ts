@@ -35,7 +35,7 @@ export class ConsumerGroup extends RecordedGroup {
   /** The wall-clock time of the last target assignment, or 0 if the next may be computed immediately. */
   assignedAtMs = 0;
   /** Whether the log still has a topic metadata record from a Kafka release before 4.1. */
-  hasOldTopics = false;
+  hasLegacyTopicRecord = false;
   readonly members = new Map<string, ConsumerMember>();
   readonly targets = new Map<string, AssignedPartitions>();
   readonly patterns = new Map<string, ResolvedPattern>();
@@ -101,7 +101,7 @@ export class ConsumerGroup extends RecordedGroup {
         this.setTargetEpoch(record.value?.epoch ?? firstEpoch, record.value?.atMs ?? 0);
         break;
       case 'oldTopics':
-        this.setOldTopics(value !== null);
+        this.setLegacyTopicRecord(value !== null);
         break;
       case 'member':
         if (record.value === null) this.setMember(of, undefined);
@@ -139,10 +139,10 @@ export class ConsumerGroup extends RecordedGroup {
     this.journal?.push(() => this.setTargetEpoch(...before));
   }
 
-  private setOldTopics(hasOldTopics: boolean): void {
-    const before = this.hasOldTopics;
-    this.hasOldTopics = hasOldTopics;
-    this.journal?.push(() => this.setOldTopics(before));
+  private setLegacyTopicRecord(hasLegacyTopicRecord: boolean): void {
+    const before = this.hasLegacyTopicRecord;
+    this.hasLegacyTopicRecord = hasLegacyTopicRecord;
+    this.journal?.push(() => this.setLegacyTopicRecord(before));
   }
 
   private setMember(id: string, member: ConsumerMember | undefined): void {
@@ -183,13 +183,13 @@ export class ConsumerGroup extends RecordedGroup {
       this.classicProtocols.add(new Set(classic.supportedProtocols.map(({ name }) => name)), by);
     }
     if (isReconciled(member, this.assignmentEpoch)) this.reconciled += by;
-    this.own(id, assigned, by);
-    this.own(id, revoking, by);
+    this.updateOwners(id, assigned, by);
+    this.updateOwners(id, revoking, by);
     this.grow(by * memberBytes(member));
   }
 
   /** In a compacted log, the record of a partition's next owner may come first. */
-  private own(id: string, owned: OwnedPartitions, by: 1 | -1): void {
+  private updateOwners(id: string, owned: OwnedPartitions, by: 1 | -1): void {
     for (const [topicId, partitions] of owned) {
       let owners = this.owners.get(topicId);
       if (owners === undefined) this.owners.set(topicId, (owners = new Map()));

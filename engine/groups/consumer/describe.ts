@@ -49,14 +49,14 @@ function describeMember(group: ConsumerGroup, member: ConsumerMember, topics: Gr
     subscribedTopicNames: member.topics,
     subscribedTopicRegex: member.pattern,
     // A member still owns partitions that are pending revocation.
-    assignment: { topicPartitions: named(listOwned(unionOf(assigned, revoking)), topics) },
-    targetAssignment: { topicPartitions: named(target, topics) },
+    assignment: { topicPartitions: withTopicNames(listOwned(unionOf(assigned, revoking)), topics) },
+    targetAssignment: { topicPartitions: withTopicNames(target, topics) },
     memberType: classic === null ? memberType.consumer : memberType.classic,
   };
 }
 
 /** Deleted topics are left out. */
-export function named(
+export function withTopicNames(
   listed: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
   topics: GroupTopics,
 ): Init<TopicPartitions>[] {

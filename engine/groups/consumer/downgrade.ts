@@ -1,7 +1,7 @@
 import type { GroupMetadataValue } from '../../protocol/generated/group-metadata-value.js';
 import { emptyBytes, type Init } from '../../protocol/types.ts';
 import { dropGroup } from '../decisions.ts';
-import { keepSession, prepareRebalance } from '../rebalance.ts';
+import { prepareRebalance, renewSession } from '../rebalance.ts';
 import type { Cause } from '../rebalances.ts';
 import { restoreGroup } from '../replay.ts';
 import type { GroupContext } from '../types.ts';
@@ -106,6 +106,6 @@ function beginClassicGroup(
     const member = classic.members.get(memberId);
     if (member !== undefined && membership !== null) classic.setProtocols(member, membership.supportedProtocols);
   }
-  for (const member of classic.members.values()) keepSession(context, member);
+  for (const member of classic.members.values()) renewSession(context, member);
   if (cause !== null) prepareRebalance(context, classic, cause);
 }

@@ -14,7 +14,7 @@ export function updateEpoch(context: GroupContext, served: ServedGroup, cause: C
   if (cause !== null || isChanged) {
     writeEpoch(context, served, hash, cause ?? { reason: 'its topics have changed' });
   }
-  if (group.hasOldTopics) served.write({ kind: 'oldTopics', groupId: group.id, of: '', value: null });
+  if (group.hasLegacyTopicRecord) served.write({ kind: 'oldTopics', groupId: group.id, of: '', value: null });
 }
 
 export function writeEpoch(context: GroupContext, served: ServedGroup, hash: bigint, cause: Cause): void {

@@ -1,6 +1,6 @@
-import type { TopicFacts } from './assign/types.ts';
+import type { TopicSummary } from './assign/types.ts';
 
-export interface GroupTopic extends TopicFacts {
+export interface GroupTopic extends TopicSummary {
   /** The racks of those replicas that have one, possibly with duplicates. */
   replicaRacks(partition: number): readonly string[];
 }

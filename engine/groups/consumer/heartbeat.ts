@@ -13,9 +13,9 @@ import { type ConsumerMember, isSameMetadata, leavingEpoch, restartingEpoch } fr
 import { findMember } from './membership.ts';
 import { isSameOwned, listOwned } from './partition-sets.ts';
 import { errorOf, isRejection, type Rejection } from './rejection.ts';
-import { heartbeatFault } from './request-checks.ts';
+import { heartbeatError } from './request-checks.ts';
 import { ServedGroup } from './served-group.ts';
-import { keepSession, stepForward } from './steps.ts';
+import { advanceMember, renewSession } from './steps.ts';
 import { changeSubscription } from './subscriptions.ts';
 import { writeUpgrade } from './upgrade.ts';
 
@@ -25,7 +25,7 @@ export function consumerHeartbeat(context: GroupContext, call: ConsumerHeartbeat
   const refuse = (refused: Init<ConsumerGroupHeartbeatResponse>): void => {
     context.respond(waiter, 'consumerHeartbeat', refused);
   };
-  const fault = heartbeatFault(call.request, call.caller.version, context.consumerConfig(groupId).assignors);
+  const fault = heartbeatError(call.request, call.caller.version, context.consumerConfig(groupId).assignors);
   if (fault !== null) return refuse(fault);
   if (memberEpoch === leavingEpoch || memberEpoch === restartingEpoch) return leave(context, call.request, waiter);
   const served = serveGroup(
@@ -65,10 +65,10 @@ function processHeartbeat(
   served.caller = caller;
   const change = changeSubscription(context, served, member, told, patternFault);
   if (isRejection(change)) return change;
-  const next = stepForward(context, served, id, { isSubscriptionNew: change.isNew, owned: request.topicPartitions });
+  const next = advanceMember(context, served, id, { isSubscriptionNew: change.isNew, owned: request.topicPartitions });
   if (isRejection(next)) return next;
-  keepSession(context, served, id);
-  const isTold = memberEpoch === 0 || isFull(request) || !isSameOwned(member.assigned, next.assigned);
+  renewSession(context, served, id);
+  const isTold = memberEpoch === 0 || isFullRequest(request) || !isSameOwned(member.assigned, next.assigned);
   return {
     memberId: id,
     memberEpoch: next.epoch,
@@ -85,7 +85,7 @@ function beginGroup(context: GroupContext, served: ServedGroup): Rejection | nul
   served.replaces = classic;
   const refused = writeUpgrade(context, served, classic);
   // Start sessions for the classic members, so that any that have already failed time out.
-  if (refused === null) for (const id of served.group.members.keys()) keepSession(context, served, id);
+  if (refused === null) for (const id of served.group.members.keys()) renewSession(context, served, id);
   return refused;
 }
 
@@ -132,7 +132,7 @@ function requestedMetadata(
 }
 
 /** Clients send all fields when they join, and after errors. */
-function isFull(request: ConsumerGroupHeartbeatRequest): boolean {
+function isFullRequest(request: ConsumerGroupHeartbeatRequest): boolean {
   const { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions } = request;
   const hasSubscription = subscribedTopicNames !== null || subscribedTopicRegex !== null;
   return rebalanceTimeoutMs !== -1 && hasSubscription && topicPartitions !== null;

@@ -35,7 +35,7 @@ export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequ
       }
       const respond = (): void => context.respond(waiter, 'consumerHeartbeat', { memberId, memberEpoch });
       if (instanceId !== null && memberEpoch === restartingEpoch) {
-        writeRestart(served, member);
+        writeStaticLeave(served, member);
         return respond;
       }
       const name = nameOf(member);
@@ -53,7 +53,7 @@ export function leave(context: GroupContext, request: ConsumerGroupHeartbeatRequ
  * The member keeps its partitions until it rejoins or its session expires. Their assignment epoch becomes 0, so that
  * the restarted process can commit offsets for them in any epoch.
  */
-function writeRestart(served: ServedGroup, member: ConsumerMember): void {
+function writeStaticLeave(served: ServedGroup, member: ConsumerMember): void {
   const assigned = new Map(
     Array.from(member.assigned, ([topicId, partitions]) => [
       topicId,

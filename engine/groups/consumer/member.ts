@@ -108,7 +108,7 @@ function isSameClassic(a: ClassicMembership | null, b: ClassicMembership | null)
   );
 }
 
-export function isSameAssigned(a: MemberAssignment, b: MemberAssignment): boolean {
+export function isSameMemberAssignment(a: MemberAssignment, b: MemberAssignment): boolean {
   return (
     a.epoch === b.epoch &&
     a.previousEpoch === b.previousEpoch &&

@@ -1,7 +1,7 @@
 /** Subscriptions by regular expression: when a group's expressions are resolved, and the error for invalid ones. */
 import { groupLimits } from '../../base/coordinator-limits.ts';
 
-export interface PatternNeeds {
+export interface PatternRefreshState {
   /** How many different expressions the members have, including the one in this heartbeat. */
   readonly patterns: number;
   /** For each expression, when it was resolved, and the version of the cluster's metadata at that time. */
@@ -20,7 +20,7 @@ export interface PatternNeeds {
  * Whether all expressions of a group should be resolved now, at least ten seconds after the last time. The reason can
  * be a new expression, new topics, or the age of the last result. The caller checks that no search is in progress.
  */
-export function arePatternsDue(needs: PatternNeeds): boolean {
+export function arePatternsDue(needs: PatternRefreshState): boolean {
   const { patterns, resolved, hasNew, topicsVersion, refreshMs, nowMs } = needs;
   if (patterns === 0) return false;
   let lastMs = Number.NEGATIVE_INFINITY;

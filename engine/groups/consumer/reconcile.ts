@@ -2,7 +2,7 @@ import type { AssignedPartitions } from './assign/types.ts';
 import { type ConsumerMember, isReconciled, type MemberState, memberState } from './member.ts';
 import { holdsAny, noPartitions, type OwnedPartitions, type TopicPartitions } from './partition-sets.ts';
 
-export interface Reconciling {
+export interface ReconcileInput {
   readonly target: AssignedPartitions;
   readonly targetEpoch: number;
   /** Ids of the topics that the member is subscribed to now. */
@@ -22,7 +22,7 @@ export const fenced = 'fenced';
  * Moves a member one step towards its target assignment. It first revokes partitions, and gets new ones once their
  * owners have released them. Returns the same object if nothing changes.
  */
-export function reconcile(member: ConsumerMember, to: Reconciling): ConsumerMember | typeof fenced {
+export function reconcile(member: ConsumerMember, to: ReconcileInput): ConsumerMember | typeof fenced {
   const { targetEpoch, isSubscriptionNew } = to;
   if (!isSubscriptionNew && isReconciled(member, targetEpoch)) return member;
   switch (member.state) {
@@ -39,12 +39,12 @@ export function reconcile(member: ConsumerMember, to: Reconciling): ConsumerMemb
 }
 
 /** A request that leaves the partitions out may come from a member that still has all of them. */
-function hasAny({ owned }: Reconciling, partitions: OwnedPartitions): boolean {
+function hasAny({ owned }: ReconcileInput, partitions: OwnedPartitions): boolean {
   return owned === null || holdsAny(partitions, owned);
 }
 
 /** Revokes the partitions of unsubscribed topics without waiting for a new target assignment. */
-function withoutUnsubscribed(member: ConsumerMember, to: Reconciling): ConsumerMember {
+function withoutUnsubscribed(member: ConsumerMember, to: ReconcileInput): ConsumerMember {
   const assigned = new Map<string, ReadonlyMap<number, number>>();
   const revoking = new Map(member.revoking);
   for (const [topicId, partitions] of member.assigned) {
@@ -52,11 +52,11 @@ function withoutUnsubscribed(member: ConsumerMember, to: Reconciling): ConsumerM
     else revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...partitions]));
   }
   if (assigned.size === member.assigned.size) return member;
-  const next = { ...member, ...moved(member, member.epoch), assigned };
+  const next = { ...member, ...withEpoch(member, member.epoch), assigned };
   return hasAny(to, revoking) ? { ...next, state: memberState.unrevoked, revoking } : next;
 }
 
-function nextStep(member: ConsumerMember, epoch: number, to: Reconciling): ConsumerMember {
+function nextStep(member: ConsumerMember, epoch: number, to: ReconcileInput): ConsumerMember {
   const { target, targetEpoch, subscribed, isOwned } = to;
   const kept = new Map<string, Map<number, number>>();
   const revoking = new Map<string, Map<number, number>>();
@@ -75,14 +75,14 @@ function nextStep(member: ConsumerMember, epoch: number, to: Reconciling): Consu
     }
   }
   if (revoking.size > 0 && hasAny(to, revoking)) {
-    return { ...member, ...moved(member, epoch), state: memberState.unrevoked, assigned: kept, revoking };
+    return { ...member, ...withEpoch(member, epoch), state: memberState.unrevoked, assigned: kept, revoking };
   }
   for (const [topicId, partition] of added) put(kept, topicId, partition, targetEpoch);
   const state: MemberState = isWaiting ? memberState.unreleased : memberState.stable;
-  return { ...member, ...moved(member, targetEpoch), state, assigned: kept, revoking: noPartitions };
+  return { ...member, ...withEpoch(member, targetEpoch), state, assigned: kept, revoking: noPartitions };
 }
 
-const moved = (member: ConsumerMember, epoch: number) => ({ epoch, previousEpoch: member.epoch });
+const withEpoch = (member: ConsumerMember, epoch: number) => ({ epoch, previousEpoch: member.epoch });
 
 function put(into: Map<string, Map<number, number>>, topicId: string, partition: number, epoch: number): void {
   const partitions = into.get(topicId);

@@ -37,7 +37,7 @@ import {
   encodeConsumerGroupTargetAssignmentMetadataValue,
 } from '../../protocol/generated/consumer-group-target-assignment-metadata-value.js';
 import type { Reader } from '../../protocol/reader.ts';
-import { requireTexts } from '../../protocol/require-texts.ts';
+import { requireWritableStrings } from '../../protocol/require-writable-strings.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
@@ -176,7 +176,7 @@ export function decodeConsumerRecord(keyType: number, key: Reader, value: Reader
 
 export function decodeKey(names: KeyNames, reader: Reader): Key {
   const key = readKey(names, reader);
-  requireTexts([key.groupId, key.of]);
+  requireWritableStrings([key.groupId, key.of]);
   return key;
 }
 
@@ -209,10 +209,10 @@ function encodeMember(writer: Writer, member: MemberMetadata): void {
 function decodeMember(reader: Reader): MemberMetadata {
   const value = decodeConsumerGroupMemberMetadataValue(reader, 0);
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, serverAssignor, classicMemberMetadata } = value;
-  requireTexts([instanceId, rackId, clientId, clientHost, value.subscribedTopicRegex, serverAssignor]);
-  requireTexts(value.subscribedTopicNames);
+  requireWritableStrings([instanceId, rackId, clientId, clientHost, value.subscribedTopicRegex, serverAssignor]);
+  requireWritableStrings(value.subscribedTopicNames);
   const protocols = classicMemberMetadata?.supportedProtocols ?? [];
-  requireTexts(protocols.map(({ name }) => name));
+  requireWritableStrings(protocols.map(({ name }) => name));
   // These bytes are kept longer than the batch, so they are copied out of it.
   const supportedProtocols = protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
   return {

@@ -8,12 +8,12 @@ import { errorOf, type Rejection } from './rejection.ts';
 const ownIdSince = 1;
 
 /** Validates a heartbeat independently of the group's state. Returns null if it is valid. */
-export function heartbeatFault(
+export function heartbeatError(
   request: ConsumerGroupHeartbeatRequest,
   version: number,
   assignors: readonly string[],
 ): Rejection | null {
-  const fault = emptyText(request, version) ?? epochFault(request) ?? unwritable(request);
+  const fault = emptyFieldError(request, version) ?? epochError(request) ?? unwritableError(request);
   if (fault !== null) return errorOf(errorCode.INVALID_REQUEST, fault);
   const { serverAssignor } = request;
   if (serverAssignor === null || assignors.includes(serverAssignor)) return null;
@@ -22,7 +22,7 @@ export function heartbeatFault(
   return errorOf(errorCode.UNSUPPORTED_ASSIGNOR, reason);
 }
 
-function emptyText(request: ConsumerGroupHeartbeatRequest, version: number): string | null {
+function emptyFieldError(request: ConsumerGroupHeartbeatRequest, version: number): string | null {
   const { groupId, memberId, memberEpoch, instanceId, rackId } = request;
   const needsId = version >= ownIdSince || memberEpoch > 0 || memberEpoch === leavingEpoch;
   if (needsId && memberId === '') return "MemberId can't be empty.";
@@ -31,7 +31,7 @@ function emptyText(request: ConsumerGroupHeartbeatRequest, version: number): str
   return rackId === '' ? "RackId can't be empty." : null;
 }
 
-function epochFault(request: ConsumerGroupHeartbeatRequest): string | null {
+function epochError(request: ConsumerGroupHeartbeatRequest): string | null {
   const { memberEpoch, instanceId, rebalanceTimeoutMs, topicPartitions, subscribedTopicNames } = request;
   if (memberEpoch < restartingEpoch) return 'MemberEpoch is invalid.';
   if (memberEpoch === restartingEpoch) return instanceId === null ? "InstanceId can't be null." : null;
@@ -47,7 +47,7 @@ function epochFault(request: ConsumerGroupHeartbeatRequest): string | null {
 }
 
 /** Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response. */
-function unwritable(request: ConsumerGroupHeartbeatRequest): string | null {
+function unwritableError(request: ConsumerGroupHeartbeatRequest): string | null {
   const { groupId, memberId, instanceId, rackId, subscribedTopicNames, subscribedTopicRegex } = request;
   const texts = [groupId, memberId, instanceId, rackId, subscribedTopicRegex, ...(subscribedTopicNames ?? [])];
   return texts.every((text) => isWritable(text ?? '')) ? null : 'A string in the request is too long.';

@@ -6,7 +6,7 @@ import { ConsumerGroup, type ConsumerUsage } from './consumer-group.ts';
 import { consumerCommitError, consumerFetchError } from './offset-checks.ts';
 import type { ConsumerGroupRecord } from './records.ts';
 import { writeTombstones } from './removal.ts';
-import { awaitRevocation, keepSession } from './steps.ts';
+import { awaitRevocation, renewSession } from './steps.ts';
 
 /** The timeouts that remove a member. */
 export type TimerName =
@@ -41,7 +41,7 @@ export class ServedGroup extends BatchedGroup {
 
   beginSessions(context: GroupContext): void {
     for (const member of this.group.members.values()) {
-      keepSession(context, this, member.id);
+      renewSession(context, this, member.id);
       awaitRevocation(context, this, member);
     }
   }

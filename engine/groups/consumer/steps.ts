@@ -5,7 +5,14 @@ import { cancelTimers, decide } from '../decisions.ts';
 import { secondsText } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
 import { removeMembers } from './leaving.ts';
-import { type ConsumerMember, isReconciled, isSameAssigned, memberState, nameOf, restartingEpoch } from './member.ts';
+import {
+  type ConsumerMember,
+  isReconciled,
+  isSameMemberAssignment,
+  memberState,
+  nameOf,
+  restartingEpoch,
+} from './member.ts';
 import type { TopicPartitions } from './partition-sets.ts';
 import { fenced, reconcile } from './reconcile.ts';
 import { errorOf, type Rejection } from './rejection.ts';
@@ -19,7 +26,7 @@ export interface MemberStep {
 }
 
 /** Updates the target assignment if needed, and reconciles the member by one step. */
-export function stepForward(
+export function advanceMember(
   context: GroupContext,
   served: ServedGroup,
   memberId: string,
@@ -51,7 +58,7 @@ export function reconcileMember(
       'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.';
     return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
-  if (isSameAssigned(member, next)) return member;
+  if (isSameMemberAssignment(member, next)) return member;
   served.write({ kind: 'current', groupId: group.id, of: memberId, value: next });
   awaitRevocation(context, served, next);
   return next;
@@ -79,7 +86,7 @@ export function fenceTimer(
 ): Deadline {
   const timer: Deadline = served.timer(memberId, name, () => {
     const { members } = served.group;
-    const isStillOver = (): boolean => served.knownTimer(memberId, name) === timer && timer.index === -1;
+    const isStillOver = (): boolean => served.findTimer(memberId, name) === timer && timer.index === -1;
     decide(context, served, {
       run: () => {
         const late = members.get(memberId);
@@ -101,7 +108,7 @@ export function fenceTimer(
 }
 
 /** Resets a member's session timeout. */
-export function keepSession(context: GroupContext, served: ServedGroup, memberId: string): void {
+export function renewSession(context: GroupContext, served: ServedGroup, memberId: string): void {
   const timer = fenceTimer(context, served, memberId, 'session', 'sent no heartbeat');
   context.deadlines.set(timer, context.now.monotonicMs + sessionTimeoutMs(context, served, memberId));
 }

@@ -1,7 +1,7 @@
 import { groupLimits } from '../../base/coordinator-limits.ts';
 import type { GroupContext } from '../types.ts';
 import { assignPartitions } from './assign/assignors.ts';
-import type { AssignedMember, AssignedPartitions, AssignmentTask, TopicFacts } from './assign/types.ts';
+import type { AssignedMember, AssignedPartitions, AssignmentTask, TopicSummary } from './assign/types.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { GroupTopics } from './group-topics.ts';
 import type { ConsumerMember } from './member.ts';
@@ -94,7 +94,7 @@ function sizeOf({ members, topics }: AssignmentTask): number {
 }
 
 function taskOf(group: ConsumerGroup, known: GroupTopics): AssignmentTask {
-  const topics = new Map<string, TopicFacts>();
+  const topics = new Map<string, TopicSummary>();
   for (const name of group.topics.keys()) {
     const topic = known.find(name);
     if (topic === null) continue;

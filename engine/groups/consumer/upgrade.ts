@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { ClassicGroup } from '../classic-group.ts';
 import type { ClassicMember } from '../classic-member.ts';
-import { refuseAll } from '../join.ts';
+import { rejectAll } from '../join.ts';
 import { respondToSyncs } from '../rebalance.ts';
 import type { GroupContext } from '../types.ts';
 import { readAssignment, readSubscription } from './classic-protocol.ts';
@@ -29,10 +29,10 @@ export function writeUpgrade(context: GroupContext, served: ServedGroup, classic
   const members: ConsumerMember[] = [];
   for (const member of classic.members.values()) {
     const upgraded = upgradedMember(context, classic, member);
-    if (upgraded === null) return errorOf(errorCode.GROUP_ID_NOT_FOUND, unreadable(id));
+    if (upgraded === null) return errorOf(errorCode.GROUP_ID_NOT_FOUND, unreadableMessage(id));
     members.push(upgraded);
   }
-  refuseAll(context, classic, errorCode.REBALANCE_IN_PROGRESS);
+  rejectAll(context, classic, errorCode.REBALANCE_IN_PROGRESS);
   respondToSyncs(context, classic, errorCode.REBALANCE_IN_PROGRESS);
   cancelSessions(context, classic);
   served.write({ kind: 'group', groupId: id, value: null });
@@ -40,7 +40,7 @@ export function writeUpgrade(context: GroupContext, served: ServedGroup, classic
   return null;
 }
 
-const unreadable = (id: string): string =>
+const unreadableMessage = (id: string): string =>
   `The classic group ${id} cannot change to the consumer protocol: the data of its assignor would be lost.`;
 
 function upgradeError({ consumerConfig }: GroupContext, { id, members, usesConsumerProtocol }: ClassicGroup) {

@@ -50,7 +50,7 @@ function avalanche(value: bigint): bigint {
 }
 
 /** The last step of XXH64, which the shortest inputs use. */
-function oldAvalanche(value: bigint): bigint {
+function xxh64Avalanche(value: bigint): bigint {
   let mixed = wrap((value ^ (value >> 33n)) * prime64[1]);
   mixed = wrap((mixed ^ (mixed >> 29n)) * prime64[2]);
   return mixed ^ (mixed >> 32n);
@@ -66,11 +66,11 @@ export function xxh3(bytes: Uint8Array): bigint {
 
 function hashTo16(input: DataView): bigint {
   const length = input.byteLength;
-  if (length === 0) return oldAvalanche(read64(secret, 56) ^ read64(secret, 64));
+  if (length === 0) return xxh64Avalanche(read64(secret, 56) ^ read64(secret, 64));
   if (length <= 3) {
     const [first, middle, last] = [input.getUint8(0), input.getUint8(length >> 1), input.getUint8(length - 1)];
     const combined = BigInt(((first << 16) | (middle << 24) | last | (length << 8)) >>> 0);
-    return oldAvalanche(combined ^ read32(secret, 0) ^ read32(secret, 4));
+    return xxh64Avalanche(combined ^ read32(secret, 0) ^ read32(secret, 4));
   }
   if (length <= 8) {
     const combined = read32(input, length - 4) + (read32(input, 0) << 32n);

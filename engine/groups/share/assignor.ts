@@ -18,7 +18,7 @@ interface Assignee {
 }
 
 /** A partition, with the members that get it. */
-interface Place {
+interface PartitionAssignees {
   readonly topicId: string;
   readonly partition: number;
   readonly takers: Set<Assignee>;
@@ -48,7 +48,7 @@ export function assignShares(
 }
 
 function spread(takers: readonly Assignee[], topicIds: readonly string[], assignable: AssignedPartitions): void {
-  const byTopic = new Map(topicIds.map((topicId) => [topicId, placesOf(topicId, assignable)]));
+  const byTopic = new Map(topicIds.map((topicId) => [topicId, partitionsOf(topicId, assignable)]));
   const places = [...byTopic.values().flatMap((some) => some.values())];
   if (places.length === 0) return;
   const sharing = Math.ceil(takers.length / places.length);
@@ -56,7 +56,7 @@ function spread(takers: readonly Assignee[], topicIds: readonly string[], assign
   /** How many members still get one partition more than `min`. */
   let more = (sharing * places.length) % takers.length;
   const loads = new Map(takers.map((taker) => [taker, 0]));
-  const give = (place: Place, taker: Assignee): void => {
+  const give = (place: PartitionAssignees, taker: Assignee): void => {
     place.takers.add(taker);
     if (loads.get(taker) === min) more -= 1;
     loads.set(taker, loads.get(taker)! + 1);
@@ -64,7 +64,7 @@ function spread(takers: readonly Assignee[], topicIds: readonly string[], assign
   // No member keeps its extra partition before all have kept their fair share.
   for (const max of [min, min + 1]) {
     for (const taker of takers) {
-      for (const place of heldPlaces(taker, byTopic)) {
+      for (const place of heldPartitions(taker, byTopic)) {
         if (loads.get(taker) === max || (loads.get(taker) === min && more === 0)) break;
         if (place.takers.size < sharing && !place.takers.has(taker)) give(place, taker);
       }
@@ -72,7 +72,7 @@ function spread(takers: readonly Assignee[], topicIds: readonly string[], assign
   }
   // If partitions are shared, the min load is 1. A member below it has no partition yet, so it cannot get the same one
   // twice.
-  const vacancies = places.flatMap((place) => new Array<Place>(sharing - place.takers.size).fill(place));
+  const vacancies = places.flatMap((place) => new Array<PartitionAssignees>(sharing - place.takers.size).fill(place));
   let next = 0;
   for (let needy = takers; needy.length > 0; ) {
     needy = needy.filter((taker) => loads.get(taker)! < min);
@@ -92,12 +92,15 @@ function spread(takers: readonly Assignee[], topicIds: readonly string[], assign
   }
 }
 
-function placesOf(topicId: string, assignable: AssignedPartitions): Map<number, Place> {
+function partitionsOf(topicId: string, assignable: AssignedPartitions): Map<number, PartitionAssignees> {
   return new Map(assignable.get(topicId)?.map((partition) => [partition, { topicId, partition, takers: new Set() }]));
 }
 
 /** The partitions that a member had until now. It iterates over the smaller of the two sets of topics. */
-function* heldPlaces({ before }: Assignee, byTopic: ReadonlyMap<string, ReadonlyMap<number, Place>>): Iterable<Place> {
+function* heldPartitions(
+  { before }: Assignee,
+  byTopic: ReadonlyMap<string, ReadonlyMap<number, PartitionAssignees>>,
+): Iterable<PartitionAssignees> {
   for (const topicId of (before.size < byTopic.size ? before : byTopic).keys()) {
     for (const partition of before.get(topicId) ?? []) {
       const place = byTopic.get(topicId)?.get(partition);

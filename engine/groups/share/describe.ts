@@ -1,7 +1,7 @@
 import type { DescribedGroup } from '../../protocol/generated/share-group-describe-response.js';
 import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import type { Init } from '../../protocol/types.ts';
-import { named } from '../consumer/describe.ts';
+import { withTopicNames } from '../consumer/describe.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import { assignorName } from './assignor.ts';
@@ -25,7 +25,7 @@ export function describeShareGroup(context: GroupContext, groupId: string): Init
       clientId,
       clientHost,
       subscribedTopicNames: topics,
-      assignment: { topicPartitions: named(listOf(assigned), context.topics) },
+      assignment: { topicPartitions: withTopicNames(listOf(assigned), context.topics) },
     })),
   };
 }

@@ -7,11 +7,11 @@ import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
 import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
-import { groupOfType, missingGroup, ofOtherType, serveGroup } from '../lookup.ts';
+import { groupOfType, missingGroup, serveGroup, wrongTypeError } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
-import { dueForState, initializeSubscribed, lackingState } from './initialization.ts';
-import { keepSession, removeMember, updateEpoch } from './membership.ts';
+import { dueForInitialization, initializeSubscribed, uninitializedPartitions } from './initialization.ts';
+import { removeMember, renewSession, updateEpoch } from './membership.ts';
 import { listOf } from './records.ts';
 import { ServedShareGroup } from './served-share-group.ts';
 import { heartbeatIntervalMs } from './settings.ts';
@@ -65,7 +65,7 @@ export function serveShareGroup(
   groupId: string,
   mayCreate: boolean,
 ): ServedShareGroup | Rejection {
-  if (context.groups.has(groupId)) return ofOtherType('share', groupId);
+  if (context.groups.has(groupId)) return wrongTypeError('share', groupId);
   return serveGroup(context, 'share', groupId, mayCreate, () => new ServedShareGroup(groupId, context.usage));
 }
 
@@ -125,7 +125,7 @@ function processHeartbeat(
   const { isNew, isWaiting, due } = isSettled ? nothingNew : advance(context, served, change);
   const next = reconcile(context, served, member.id, isNew);
   const committed = due.length === 0 ? () => {} : initializeSubscribed(context, served, due);
-  keepSession(context, served, member.id);
+  renewSession(context, served, member.id);
   const isTold =
     call.request.subscribedTopicNames !== null ||
     (next !== member && !isSameAssignment(member.assigned, next.assigned));
@@ -174,8 +174,8 @@ const nothingNew: Progress = { isNew: false, isWaiting: false, due: [] };
 function advance(context: GroupContext, served: ServedShareGroup, change: Cause | null): Progress {
   const { group } = served;
   const isOpen = (): boolean => group.head.epoch > group.head.assignmentEpoch;
-  const lacking = lackingState(context, served);
-  const { due, isRetry } = dueForState(context, served, lacking);
+  const lacking = uninitializedPartitions(context, served);
+  const { due, isRetry } = dueForInitialization(context, served, lacking);
   let cause = change;
   if (isRetry) cause ??= { reason: 'the state of its partitions is initialised again' };
   if (cause === null && !isOpen() && hasUnassigned(group, context.topics))

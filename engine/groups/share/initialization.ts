@@ -12,7 +12,7 @@ import {
 } from './state-partitions.ts';
 
 /** The subscribed partitions that have no state yet. */
-export function lackingState({ topics }: GroupContext, { group }: ServedShareGroup): TopicSet[] {
+export function uninitializedPartitions({ topics }: GroupContext, { group }: ServedShareGroup): TopicSet[] {
   const { initialized } = group.head.partitions;
   const subscribed = new Map<string, TopicSet>();
   for (const topicName of group.topics.keys()) {
@@ -27,7 +27,7 @@ export function lackingState({ topics }: GroupContext, { group }: ServedShareGro
  * The partitions of `lacking` to initialize now. `isRetry`: an earlier request for some of them has failed, or came
  * from an earlier coordinator. That request may still arrive, so the new one needs a higher state epoch.
  */
-export function dueForState(
+export function dueForInitialization(
   { now }: GroupContext,
   { group, initializations, retriesFromMs }: ServedShareGroup,
   lacking: readonly TopicSet[],

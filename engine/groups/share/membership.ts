@@ -41,11 +41,11 @@ function forgetUnlessMember(context: GroupContext, served: ServedShareGroup, id:
 }
 
 /** Resets a member's session timeout. */
-export function keepSession(context: GroupContext, served: ServedShareGroup, id: string): void {
-  endSessionIn(context, served, id, sessionTimeoutMs(context.settings(served.group.id)));
+export function renewSession(context: GroupContext, served: ServedShareGroup, id: string): void {
+  scheduleSessionTimeout(context, served, id, sessionTimeoutMs(context.settings(served.group.id)));
 }
 
-function endSessionIn(context: GroupContext, served: ServedShareGroup, id: string, ms: number): void {
+function scheduleSessionTimeout(context: GroupContext, served: ServedShareGroup, id: string, ms: number): void {
   const timer = served.timer(id, 'session', () => fence(context, served, id));
   context.deadlines.set(timer, context.now.monotonicMs + ms);
 }
@@ -54,7 +54,7 @@ function fence(context: GroupContext, served: ServedShareGroup, id: string): voi
   decide(context, served, {
     run: () => {
       // A heartbeat queued ahead of this decision may have renewed the session.
-      if (Number.isFinite(served.knownTimer(id, 'session')?.atMs)) return () => {};
+      if (Number.isFinite(served.findTimer(id, 'session')?.atMs)) return () => {};
       const member = served.group.members.get(id);
       if (member === undefined) return () => forgetUnlessMember(context, served, id);
       const name = nameOf(member);
@@ -62,8 +62,8 @@ function fence(context: GroupContext, served: ServedShareGroup, id: string): voi
       return removeMember(context, served, id, { reason, timedOut: [name] });
     },
     refuse: () => {
-      if (served.knownTimer(id, 'session')?.atMs !== Number.POSITIVE_INFINITY) return;
-      endSessionIn(context, served, id, groupLimits.fenceRetryMs);
+      if (served.findTimer(id, 'session')?.atMs !== Number.POSITIVE_INFINITY) return;
+      scheduleSessionTimeout(context, served, id, groupLimits.fenceRetryMs);
     },
   });
 }

@@ -17,8 +17,8 @@ import type { ServedShareGroup } from './served-share-group.ts';
 import { changeStates, failureOf, type StateFailures } from './state-jobs.ts';
 import { noStatePartitions, type TopicSet, withoutTopics } from './state-partitions.ts';
 
-const failed = (code: number): Rejection => errorOf(code, errorMessage(code));
-const unknown = failed(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+const rejectionOf = (code: number): Rejection => errorOf(code, errorMessage(code));
+const unknown = rejectionOf(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
 /** Runs a decision for a group without members. */
 function decideIfEmpty(
@@ -34,10 +34,10 @@ function decideIfEmpty(
   decide(context, served, {
     run: () => {
       if (served.group.members.size === 0) return run(served);
-      refuse(failed(errorCode.NON_EMPTY_GROUP));
+      refuse(rejectionOf(errorCode.NON_EMPTY_GROUP));
       return null;
     },
-    refuse: (code) => refuse(failed(code)),
+    refuse: (code) => refuse(rejectionOf(code)),
   });
 }
 
@@ -78,7 +78,7 @@ export function alterShareOffsets(context: GroupContext, request: AlterShareGrou
           return { partitionIndex, ...(isValid ? failures.get(topic.topicId)?.get(partitionIndex) : unknown) };
         }),
       }));
-      respond(code === 0 ? { responses } : failed(code));
+      respond(code === 0 ? { responses } : rejectionOf(code));
     };
     if (altered.size === 0) return () => done(new Map(), 0);
     return initialize(
@@ -122,7 +122,7 @@ export function deleteShareOffsets(
         }));
         const gone = ids.difference(failures);
         writeDeleted(context, served, gone, (code) =>
-          respond(code === 0 ? { responses: [...told, ...refused] } : failed(code)),
+          respond(code === 0 ? { responses: [...told, ...refused] } : rejectionOf(code)),
         );
       });
   });

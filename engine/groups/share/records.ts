@@ -23,7 +23,7 @@ import {
   decodeShareGroupTargetAssignmentMetadataValue,
   encodeShareGroupTargetAssignmentMetadataValue,
 } from '../../protocol/generated/share-group-target-assignment-metadata-value.js';
-import { requireTexts } from '../../protocol/require-texts.ts';
+import { requireWritableStrings } from '../../protocol/require-writable-strings.ts';
 import type { AssignedPartitions } from '../consumer/assign/types.ts';
 import type { TopicPartitions } from '../consumer/partition-sets.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
@@ -65,7 +65,7 @@ export const shareCodecs: { readonly [Part in keyof ValueByPart]: PartCodec<Valu
     },
     decode: (reader) => {
       const { rackId, clientId, clientHost, subscribedTopicNames } = decodeShareGroupMemberMetadataValue(reader, 0);
-      requireTexts([rackId, clientId, clientHost, ...subscribedTopicNames]);
+      requireWritableStrings([rackId, clientId, clientHost, ...subscribedTopicNames]);
       return { rackId, clientId, clientHost, topics: [...new Set(subscribedTopicNames)].sort() };
     },
   },
@@ -136,6 +136,6 @@ function mapOf(listed: readonly TopicPartitions[]): AssignedPartitions {
 }
 
 function setsOf(topics: readonly TopicPartitionsInfo[]): TopicSets {
-  requireTexts(topics.map(({ topicName }) => topicName));
+  requireWritableStrings(topics.map(({ topicName }) => topicName));
   return new Map(topics.map(({ topicId, topicName, partitions }) => [topicId, { topicId, topicName, partitions }]));
 }

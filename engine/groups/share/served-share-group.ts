@@ -3,7 +3,7 @@ import { BatchedGroup } from '../batched-group.ts';
 import type { GroupUsage } from '../classic-group.ts';
 import type { GroupContext } from '../types.ts';
 import { deleteShareGroup, forgetTopics } from './deletion.ts';
-import { keepSession } from './membership.ts';
+import { renewSession } from './membership.ts';
 import type { ShareRecord } from './records.ts';
 import { ShareGroup, type ShareHead } from './share-group.ts';
 
@@ -41,7 +41,7 @@ export class ServedShareGroup extends BatchedGroup {
   }
 
   beginSessions(context: GroupContext): void {
-    for (const id of this.group.members.keys()) keepSession(context, this, id);
+    for (const id of this.group.members.keys()) renewSession(context, this, id);
     forgetTopics(context, this, { has: (topicId) => context.topics.nameOf(topicId) === null });
   }
 

@@ -10,7 +10,7 @@ import type { StreamsMember } from './member.ts';
 import { pairsOf } from './records.ts';
 import type { ServedStreams } from './served-streams.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { compareTexts, listed, listsOf, type StreamsTask, taskOf } from './tasks.ts';
+import { compareTexts, listsOf, type StreamsTask, taskOf, toTaskIds } from './tasks.ts';
 import { TopicView } from './topic-view.ts';
 import type { TopicInfo, Topology } from './topology.ts';
 
@@ -37,7 +37,7 @@ export function describeStreamsGroups(context: GroupContext, call: StreamsDescri
 }
 
 function descriptionOf({ description }: Topology): Init<DescribedGroup> {
-  if (description === null) return { topologyDescriptionStatus: descriptionStatus.notStored };
+  if (description === null) return { topologyDescriptionStatus: descriptionStatus.onStoreFailed };
   return { topologyDescriptionStatus: descriptionStatus.available, topologyDescription: readDescription(description) };
 }
 
@@ -81,7 +81,7 @@ function describeMember(group: StreamsGroup, member: StreamsMember): Init<Member
 }
 
 function listOffsets(offsets: ReadonlyMap<StreamsTask, bigint>) {
-  return listed(offsets.keys()).flatMap(({ subtopologyId, partitions }) =>
+  return toTaskIds(offsets.keys()).flatMap(({ subtopologyId, partitions }) =>
     partitions.map((partition) => ({
       subtopologyId,
       partition,

@@ -18,7 +18,7 @@ import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import { streamsLimits } from './limits.ts';
-import { emptyFieldFault, invalidRequest, lengthFault } from './request-checks.ts';
+import { emptyFieldError, invalidRequest, lengthError } from './request-checks.ts';
 import type { ServedStreams } from './served-streams.ts';
 
 /** Whether the member whose heartbeat is being handled should send a description. One member at a time is asked. */
@@ -38,13 +38,13 @@ export function readDescription(bytes: Uint8Array): TopologyDescription {
 export function updateDescription(context: GroupContext, { request }: StreamsDescriptionCall, waiter: Waiter) {
   const { groupId, memberId } = request;
   const respond = (reply: Partial<Rejection>): void => context.respond(waiter, 'streamsDescription', reply);
-  const fault = emptyFieldFault({ MemberId: memberId, GroupId: groupId }) ?? lengthFault(request);
+  const fault = emptyFieldError({ MemberId: memberId, GroupId: groupId }) ?? lengthError(request);
   if (fault !== null) return respond(invalidRequest(fault));
   const served = groupOfType<ServedStreams>(context, 'streams', groupId);
   if (served === undefined) return respond(missingGroup(context, 'streams', groupId));
   decide(context, served, {
     run: () => {
-      const refused = keep(served, request);
+      const refused = storeDescription(served, request);
       if (refused === null) return () => respond({});
       respond(refused);
       return null;
@@ -53,7 +53,7 @@ export function updateDescription(context: GroupContext, { request }: StreamsDes
   });
 }
 
-function keep(served: ServedStreams, request: StreamsDescriptionCall['request']): Rejection | null {
+function storeDescription(served: ServedStreams, request: StreamsDescriptionCall['request']): Rejection | null {
   const { topologyEpoch, topologyDescription } = request;
   const member = claimedMember(served, request.memberId, null);
   if (isRejection(member)) return member;
@@ -64,7 +64,7 @@ function keep(served: ServedStreams, request: StreamsDescriptionCall['request'])
       `Topology epoch ${topologyEpoch} does not match the group's current topology epoch ${current}.`,
     );
   }
-  const fault = descriptionFault(topologyDescription);
+  const fault = descriptionError(topologyDescription);
   if (fault !== null) return invalidRequest(fault);
   const writer = new Writer();
   encodeStreamsGroupTopologyDescriptionUpdateRequest(writer, { topologyDescription }, 0);
@@ -76,7 +76,7 @@ function keep(served: ServedStreams, request: StreamsDescriptionCall['request'])
   return null;
 }
 
-function descriptionFault({ subtopologies, globalStores }: TopologyDescription): string | null {
+function descriptionError({ subtopologies, globalStores }: TopologyDescription): string | null {
   const known: readonly number[] = Object.values(nodeType);
   const unknown = subtopologies.flatMap(({ nodes }) => nodes).find((node) => !known.includes(node.nodeType));
   if (unknown !== undefined) return `Unknown topology node type: ${unknown.nodeType}`;

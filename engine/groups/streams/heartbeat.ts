@@ -11,13 +11,13 @@ import { replaceEmptyClassic } from '../replace-classic.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { isSameMetadata, isSameToAssignors, type StreamsMember } from './member.ts';
-import { findMember, keepReport, withRequest } from './membership.ts';
-import { heartbeatFault, invalidRequest, ownedBy, ownedFault } from './request-checks.ts';
+import { findMember, storeOffsetReport, withRequest } from './membership.ts';
+import { heartbeatError, invalidRequest, ownedBy, ownedTasksError } from './request-checks.ts';
 import { responseOf } from './response.ts';
 import { ServedStreams } from './served-streams.ts';
-import { keepSession, removeMember } from './sessions.ts';
+import { removeMember, renewSession } from './sessions.ts';
 import { assignmentConfigs, type StreamsSettings, settingsOf } from './settings.ts';
-import { stepForward } from './steps.ts';
+import { advanceMember } from './steps.ts';
 import { beginInitialDelay, updateTargets } from './targets.ts';
 import { isSameMap, noTasks } from './tasks.ts';
 import { TopicView } from './topic-view.ts';
@@ -34,7 +34,7 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
     return null;
   };
   const served =
-    heartbeatFault(call.request, call.caller.clientId) ??
+    heartbeatError(call.request, call.caller.clientId) ??
     (memberEpoch < 0
       ? (groupOfType<ServedStreams>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
       : serveGroup(context, 'streams', groupId, memberEpoch === 0, () => new ServedStreams(groupId, context.usage)));
@@ -60,16 +60,16 @@ function processHeartbeat(context: GroupContext, served: ServedStreams, call: St
   const memberCause = updateMember(served, before, call);
   const view = updateView(context, served, call);
   if (isRejection(view)) return view;
-  keepReport(context, group, call);
+  storeOffsetReport(context, group, call);
   updateEpoch(context, served, settings, view, memberCause);
   if (wasEmpty) {
     served.shutdownBy = null;
     beginInitialDelay(context, served, settings.initialRebalanceDelayMs);
   }
   const delay = updateTargets(context, served, settings);
-  const member = stepForward(context, served, settings, group.members.get(before.id)!, ownedBy(request));
+  const member = advanceMember(context, served, settings, group.members.get(before.id)!, ownedBy(request));
   if (isRejection(member)) return member;
-  keepSession(context, served, member.id, settings);
+  renewSession(context, served, member.id, settings);
   if (request.shutdownApplication) served.shutdownBy ??= member.id;
   const reply = responseOf(context, served, call, { before, member, settings, view, delay, isNew });
   // The group of a single static member never becomes empty, so the shutdown request is cleared here. Otherwise it
@@ -108,7 +108,7 @@ function updateView(context: GroupContext, served: ServedStreams, call: StreamsH
   served.view = TopicView.of(group.topology, context.topics, served.view);
   const { layout } = served.view;
   if (layout.kind === 'invalid') return errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
-  return (layout.kind === 'ready' ? ownedFault(ownedBy(call.request), layout) : null) ?? served.view;
+  return (layout.kind === 'ready' ? ownedTasksError(ownedBy(call.request), layout) : null) ?? served.view;
 }
 
 function updateEpoch(

@@ -20,42 +20,44 @@ export interface Ready {
 }
 
 /** The topology cannot run yet. Members stay in the group without tasks, and get a status with the reason. */
-interface Waiting {
+interface PendingLayout {
   readonly kind: 'waiting';
   readonly status: Status;
   /** Internal topics to create. */
   readonly missing: readonly TopicInfo[];
 }
 
-interface Invalid {
+interface InvalidLayout {
   readonly kind: 'invalid';
   readonly reason: string;
 }
 
-export type Layout = Ready | Waiting | Invalid;
+export type Layout = Ready | PendingLayout | InvalidLayout;
 
 /** Undefined: there is no such topic. */
 type PartitionsOf = (topic: string) => number | undefined;
 
-const invalid = (reason: string): Invalid => ({ kind: 'invalid', reason });
+const invalid = (reason: string): InvalidLayout => ({ kind: 'invalid', reason });
 
-function waiting(code: number, statusDetail: string, missing: readonly TopicInfo[] = []): Waiting {
+function waiting(code: number, statusDetail: string, missing: readonly TopicInfo[] = []): PendingLayout {
   return { kind: 'waiting', status: { statusCode: code, statusDetail }, missing };
 }
 
-const mismatch = (detail: string): Waiting => waiting(statusCode.incorrectlyPartitionedTopics, detail);
+const mismatch = (detail: string): PendingLayout => waiting(statusCode.incorrectlyPartitionedTopics, detail);
 
 export function layOut(topology: Topology, existing: PartitionsOf): Layout {
   const parts = inOrder(topology.subtopologies);
   const absent = new Set(parts.flatMap((part) => part.sourceTopics.filter((name) => existing(name) === undefined)));
-  if (absent.size > 0) return waiting(statusCode.missingSourceTopics, `Source topics ${some(absent)} are missing.`);
+  if (absent.size > 0)
+    return waiting(statusCode.missingSourceTopics, `Source topics ${summarizeTopics(absent)} are missing.`);
   const fixed = new Map<string, number>();
   for (const { name, partitions } of parts.flatMap((part) => part.repartitionSourceTopics)) {
     if (partitions !== 0) fixed.set(name, partitions);
   }
   const decided = new Map(fixed);
   const partitionsOf = (name: string): number => existing(name) ?? decided.get(name)!;
-  const fault = followSinks(parts, decided, existing) ?? alignGroups(parts, fixed, decided, partitionsOf);
+  const fault =
+    sizeRepartitionTopics(parts, decided, existing) ?? enforceCopartitioning(parts, fixed, decided, partitionsOf);
   if (fault !== null) return fault;
   const tasks = new Map<string, TaskRange>();
   for (const part of parts) {
@@ -74,7 +76,11 @@ function largest(counts: readonly (number | undefined)[]): number {
 }
 
 /** A repartition topic gets as many partitions as the widest input of the subtopology that writes it. */
-function followSinks(parts: Subtopology[], decided: Map<string, number>, existing: PartitionsOf): Invalid | null {
+function sizeRepartitionTopics(
+  parts: Subtopology[],
+  decided: Map<string, number>,
+  existing: PartitionsOf,
+): InvalidLayout | null {
   for (let open = parts; open.length > 0; ) {
     const left = open.filter((part) => {
       const inputs = part.repartitionSourceTopics.map(({ name }) => decided.get(name));
@@ -97,12 +103,12 @@ function followSinks(parts: Subtopology[], decided: Map<string, number>, existin
 }
 
 /** Topics that are joined need the same number of partitions. Repartition topics adapt, unless their number is fixed. */
-function alignGroups(
+function enforceCopartitioning(
   parts: readonly Subtopology[],
   fixed: ReadonlyMap<string, number>,
   decided: Map<string, number>,
   partitionsOf: (topic: string) => number,
-): Waiting | null {
+): PendingLayout | null {
   const internal = new Set(parts.flatMap((part) => part.repartitionSourceTopics.map(({ name }) => name)));
   // Apache Kafka also considers the fixed topics of other copartition groups, and the topics that it has created must
   // stay valid here.
@@ -133,7 +139,7 @@ function compareWithExisting(
   parts: readonly Subtopology[],
   decided: ReadonlyMap<string, number>,
   existing: PartitionsOf,
-): Waiting | null {
+): PendingLayout | null {
   const missing = new Map<string, TopicInfo>();
   for (const topic of parts.flatMap((part) => [...part.repartitionSourceTopics, ...part.stateChangelogTopics])) {
     const { name } = topic;
@@ -145,13 +151,13 @@ function compareWithExisting(
       );
   }
   if (missing.size === 0) return null;
-  const detail = `Internal topics are missing: ${some(missing.keys())}`;
+  const detail = `Internal topics are missing: ${summarizeTopics(missing.keys())}`;
   return waiting(statusCode.missingInternalTopics, detail, [...missing.values()]);
 }
 
 const namedTopics = 3;
 
-function some(topics: Iterable<string>): string {
+function summarizeTopics(topics: Iterable<string>): string {
   const names = [...topics].sort();
   const more = names.length > namedTopics ? ` and ${names.length - namedTopics} additional topics` : '';
   return names.slice(0, namedTopics).join(', ') + more;

@@ -100,7 +100,7 @@ export function withRequest(member: StreamsMember, { request, caller }: StreamsH
 const warmUpSince = 1;
 
 /** Keeps the offsets that a member reports. They are only hints, so they are dropped if memory is short. */
-export function keepReport({ usage }: GroupContext, group: StreamsGroup, call: StreamsHeartbeatCall): void {
+export function storeOffsetReport({ usage }: GroupContext, group: StreamsGroup, call: StreamsHeartbeatCall): void {
   const { memberId, taskOffsets, taskEndOffsets } = call.request;
   const known = group.reportOf(memberId);
   const canWarmUp = call.caller.version >= warmUpSince;

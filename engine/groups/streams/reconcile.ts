@@ -3,7 +3,7 @@ import { memberState, type StreamsMember } from './member.ts';
 import { eachTask, noTasks, roles, type StreamsTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
 
 /** The tasks that are assigned to members or pending revocation. */
-export interface Holders {
+export interface TaskOwners {
   isActive(task: StreamsTask): boolean;
   isOnProcess(task: StreamsTask, role: TaskRole, processId: string): boolean;
 }
@@ -13,7 +13,7 @@ interface Step {
   readonly targetEpoch: number;
   /** The tasks that the member claims to have; null if its request leaves them out. */
   readonly owned: TaskLists | null;
-  readonly holders: Holders;
+  readonly holders: TaskOwners;
 }
 
 /**
@@ -45,7 +45,7 @@ function isFree(
   { assigned, processId }: StreamsMember,
   task: StreamsTask,
   wanted: TaskRole,
-  holders: Holders,
+  holders: TaskOwners,
 ): boolean {
   if (wanted === 'active' && holders.isActive(task)) return false;
   // An active task turns into a standby task in place, but not into a warm-up task.
@@ -94,7 +94,7 @@ function advance(member: StreamsMember, revokingEpoch: number, step: Step): Stre
  * Checks a step before it is recorded. Only the tasks that the member gains are checked, because a replayed log may
  * briefly show a task on two members.
  */
-export function assertStep(member: StreamsMember, next: StreamsMember, holders: Holders): void {
+export function assertStep(member: StreamsMember, next: StreamsMember, holders: TaskOwners): void {
   assert(next.state !== memberState.unknown, 'streams group: a member must not enter the unknown state');
   const isRevoking = next.state === memberState.unrevoked;
   assert(isRevoking === next.revoking.size > 0, 'streams group: exactly the unrevoked members have tasks to revoke');

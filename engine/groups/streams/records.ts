@@ -24,7 +24,7 @@ import {
   encodeStreamsGroupTopologyValue,
 } from '../../protocol/generated/streams-group-topology-value.js';
 import type { Reader } from '../../protocol/reader.ts';
-import { requireTexts } from '../../protocol/require-texts.ts';
+import { requireWritableStrings } from '../../protocol/require-writable-strings.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import type { KindRecord, PartCodec } from '../group-kind.ts';
 import { type TargetEpoch, targetEpochCodec } from '../target-epoch.ts';
@@ -112,7 +112,15 @@ function decodeMember(reader: Reader): StreamsMemberMetadata {
   const value = decodeStreamsGroupMemberMetadataValue(reader, 0);
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, topologyEpoch, processId } = value;
   const [endpoint, tags] = [value.userEndpoint, mapOf(value.clientTags)];
-  requireTexts([instanceId, rackId, clientId, clientHost, processId, endpoint?.host ?? '', ...[...tags].flat()]);
+  requireWritableStrings([
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
+    processId,
+    endpoint?.host ?? '',
+    ...[...tags].flat(),
+  ]);
   return { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, topologyEpoch, processId, endpoint, tags };
 }
 

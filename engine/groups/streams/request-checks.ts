@@ -6,7 +6,7 @@ import { errorOf, type Rejection } from '../consumer/rejection.ts';
 import type { Ready } from './layout.ts';
 import { streamsLimits } from './limits.ts';
 import { roles, type TaskLists, taskOf } from './tasks.ts';
-import { idsFault, topologyFault } from './topology.ts';
+import { idsError, topologyError } from './topology.ts';
 
 export const invalidRequest = (reason: string): Rejection => errorOf(errorCode.INVALID_REQUEST, reason);
 
@@ -16,13 +16,13 @@ export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: Request): Ta
 }
 
 /** Returns an error for the first blank field. Omitted fields are valid. */
-export function emptyFieldFault(fields: Readonly<Record<string, string | null>>): string | null {
+export function emptyFieldError(fields: Readonly<Record<string, string | null>>): string | null {
   const name = Object.keys(fields).find((key) => fields[key]?.trim() === '');
   return name === undefined ? null : `${name} can't be empty.`;
 }
 
 /** Invalid UTF-8 grows when it is decoded, and may then no longer fit in a record or a response. */
-export function lengthFault(value: unknown): string | null {
+export function lengthError(value: unknown): string | null {
   const isTooLong = (part: unknown): boolean =>
     typeof part === 'string'
       ? !isWritable(part)
@@ -34,31 +34,31 @@ export function lengthFault(value: unknown): string | null {
 }
 
 /** Validates a heartbeat independently of the group's state. Returns null if it is valid. */
-export function heartbeatFault(request: Request, clientId: string): Rejection | null {
+export function heartbeatError(request: Request, clientId: string): Rejection | null {
   const { topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0))
     return invalidRequest('Regular expressions for source topics are not supported yet.');
   const { memberId: MemberId, groupId: GroupId, instanceId: InstanceId, rackId: RackId } = request;
   const fault =
-    emptyFieldFault({ MemberId, GroupId, InstanceId, RackId }) ??
-    (request.memberEpoch === 0 ? joinFault(request) : laterFault(request)) ??
-    lengthFault([request, clientId]) ??
-    idsFault(roles.flatMap((role) => request[`${role}Tasks`] ?? [])) ??
-    offsetsFault(request.taskOffsets ?? []) ??
-    offsetsFault(request.taskEndOffsets ?? []);
+    emptyFieldError({ MemberId, GroupId, InstanceId, RackId }) ??
+    (request.memberEpoch === 0 ? joinError(request) : nonJoinError(request)) ??
+    lengthError([request, clientId]) ??
+    idsError(roles.flatMap((role) => request[`${role}Tasks`] ?? [])) ??
+    offsetsError(request.taskOffsets ?? []) ??
+    offsetsError(request.taskEndOffsets ?? []);
   if (fault !== null) return invalidRequest(fault);
-  const reason = topology === null ? null : topologyFault({ ...topology, description: null });
+  const reason = topology === null ? null : topologyError({ ...topology, description: null });
   return reason === null ? null : errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, reason);
 }
 
-function joinFault(request: Request): string | null {
+function joinError(request: Request): string | null {
   if (request.rebalanceTimeoutMs === -1) return 'RebalanceTimeoutMs must be provided in first request.';
   const role = roles.find((each) => request[`${each}Tasks`]?.length !== 0);
   if (role !== undefined) return `${role[0]!.toUpperCase()}${role.slice(1)}Tasks must be empty when (re-)joining.`;
   return request.topology === null ? 'Topology must be non-null when (re-)joining.' : null;
 }
 
-function laterFault(request: Request): string | null {
+function nonJoinError(request: Request): string | null {
   const { memberEpoch } = request;
   if (memberEpoch === restartingEpoch && request.instanceId === null) return "InstanceId can't be null.";
   if (memberEpoch < restartingEpoch) return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`;
@@ -67,9 +67,9 @@ function laterFault(request: Request): string | null {
   return request.topology === null ? null : 'Topology can only be provided when (re-)joining.';
 }
 
-function offsetsFault(offsets: NonNullable<Request['taskOffsets']>): string | null {
+function offsetsError(offsets: NonNullable<Request['taskOffsets']>): string | null {
   if (offsets.length > streamsLimits.tasks) return `Offsets can be reported for at most ${streamsLimits.tasks} tasks.`;
-  const fault = idsFault(offsets);
+  const fault = idsError(offsets);
   if (fault !== null) return fault;
   const seen = new Set<string>();
   for (const { subtopologyId, partition } of offsets) {
@@ -82,7 +82,7 @@ function offsetsFault(offsets: NonNullable<Request['taskOffsets']>): string | nu
 }
 
 /** A member may only claim tasks that the topology has. */
-export function ownedFault(owned: TaskLists | null, { tasks }: Ready): Rejection | null {
+export function ownedTasksError(owned: TaskLists | null, { tasks }: Ready): Rejection | null {
   for (const { subtopologyId: id, partitions } of roles.flatMap((role) => owned?.[`${role}Tasks`] ?? [])) {
     const count = tasks.get(id)?.count;
     if (count === undefined) return invalidRequest(`Subtopology ${id} does not exist in the topology.`);

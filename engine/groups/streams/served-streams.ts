@@ -5,7 +5,7 @@ import type { GroupUsage } from '../classic-group.ts';
 import { memberEpochSince, memberEpochSinceInTransactions } from '../consumer/offset-checks.ts';
 import type { GroupContext } from '../types.ts';
 import type { StreamsPart, StreamsRecord, ValueOf } from './records.ts';
-import { awaitRevocation, keepSession } from './sessions.ts';
+import { awaitRevocation, renewSession } from './sessions.ts';
 import { settingsOf } from './settings.ts';
 import { StreamsGroup } from './streams-group.ts';
 import type { TasksJob } from './targets.ts';
@@ -52,7 +52,7 @@ export class ServedStreams extends BatchedGroup {
   beginSessions(context: GroupContext): void {
     const settings = settingsOf(context, this.group.id);
     for (const member of this.group.members.values()) {
-      keepSession(context, this, member.id, settings);
+      renewSession(context, this, member.id, settings);
       awaitRevocation(context, this, member);
     }
     // Members remember the endpoint epochs of the previous coordinator, so this one must not reuse them.

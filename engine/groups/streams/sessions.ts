@@ -10,7 +10,12 @@ import type { ServedStreams } from './served-streams.ts';
 import { type StreamsSettings, settingsOf } from './settings.ts';
 
 /** Resets a member's session timeout. */
-export function keepSession(context: GroupContext, served: ServedStreams, id: string, settings: StreamsSettings): void {
+export function renewSession(
+  context: GroupContext,
+  served: ServedStreams,
+  id: string,
+  settings: StreamsSettings,
+): void {
   const timer = served.timer(id, 'session', () => {
     const fault = `sent no heartbeat for ${secondsText(settingsOf(context, served.group.id).sessionTimeoutMs)}`;
     // A heartbeat that is queued ahead of the removal may renew the session.
@@ -57,7 +62,7 @@ function fence(
     },
     refuse: () => {
       // A group that was dropped has no timers any more.
-      if (served.knownTimer(id, 'session') === undefined) return;
+      if (served.findTimer(id, 'session') === undefined) return;
       const timer = served.timer(id, 'removal', () => fence(context, served, id, faultOf));
       context.deadlines.set(timer, context.now.monotonicMs + groupLimits.fenceRetryMs);
     },

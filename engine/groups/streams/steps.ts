@@ -8,10 +8,10 @@ import type { ServedStreams } from './served-streams.ts';
 import { awaitRevocation } from './sessions.ts';
 import type { StreamsSettings } from './settings.ts';
 import { isSameMap, type StreamsTask, subtopologyOf, type TaskLists } from './tasks.ts';
-import { Stage, type StageFacts } from './warm-up.ts';
+import { Stage, type StageContext } from './warm-up.ts';
 
 /** Takes a member one step towards its tasks in the group's stage. */
-export function stepForward(
+export function advanceMember(
   context: GroupContext,
   served: ServedStreams,
   settings: StreamsSettings,
@@ -21,7 +21,7 @@ export function stepForward(
   const { group } = served;
   const stage = currentStage(context, served, member, {
     settings,
-    isLarge: (task) => mayHaveMore(context, served, task, settings.acceptableRecoveryLag),
+    isLarge: (task) => changelogMayExceed(context, served, task, settings.acceptableRecoveryLag),
     nowMs: context.now.monotonicMs,
   });
   const target = stage.tasksOf(member.id);
@@ -38,7 +38,7 @@ export function stepForward(
 }
 
 /** Starts the next stage if it is due, by giving the unchanged target assignment a new epoch. */
-function currentStage(context: GroupContext, served: ServedStreams, member: StreamsMember, facts: StageFacts): Stage {
+function currentStage(context: GroupContext, served: ServedStreams, member: StreamsMember, facts: StageContext): Stage {
   const { group } = served;
   if (served.stage?.targetEpoch !== group.targetEpoch) served.stage = new Stage(group, facts, served.stage);
   const { stage } = served;
@@ -46,7 +46,7 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
   // The previous coordinator may have computed a different stage for this epoch.
   const isAstray =
     isReconciled(member, group.targetEpoch.epoch) && !isSameMap(member.assigned, stage.tasksOf(member.id));
-  const reason = stage.endedBy(member, facts) ?? (isAstray ? 'its tasks are being migrated to other members' : null);
+  const reason = stage.endReason(member, facts) ?? (isAstray ? 'its tasks are being migrated to other members' : null);
   if (reason === null) return stage;
   writeEpoch(context, served, { reason });
   served.record('targetEpoch', { ...group.targetEpoch, epoch: group.head.epoch });
@@ -58,7 +58,7 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
  * Whether a task's changelogs may have more than `records` records. Running tasks do not report their size, but the
  * group's offsets give an upper bound on the records that a task has read.
  */
-function mayHaveMore(
+function changelogMayExceed(
   { offsets }: GroupContext,
   { group, view }: ServedStreams,
   task: StreamsTask,

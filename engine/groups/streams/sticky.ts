@@ -4,7 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { TaskRange } from './layout.ts';
-import { Lightest } from './lightest.ts';
+import { LoadHeap } from './load-heap.ts';
 import { compareTexts, type StreamsTask, type TaskRole, type Tasks, taskOf } from './tasks.ts';
 
 export interface TaskAssignment {
@@ -26,7 +26,7 @@ class Process {
   readonly threads: Thread[] = [];
   readonly tasks = new Set<StreamsTask>();
   /** Null when it must be rebuilt, because a task was given to a specific thread. */
-  byLoad: Lightest<Thread> | null = null;
+  byLoad: LoadHeap<Thread> | null = null;
 
   get load(): number {
     return this.tasks.size / this.threads.length;
@@ -40,7 +40,7 @@ interface Thread {
 }
 
 /** The quota of tasks that a member may keep. It is recomputed for the remaining members whenever one reaches it. */
-class Share {
+class TaskQuota {
   private tasks: number;
   private members: number;
 
@@ -68,7 +68,7 @@ export function assignTasks(input: TaskAssignment): TaskTargets {
   return input.members.length === 0 ? new Map() : new Placement(input).targets();
 }
 
-interface Placed {
+interface TaskInfo {
   readonly task: StreamsTask;
   readonly partition: number;
   readonly isStateful: boolean;
@@ -81,10 +81,10 @@ class Placement {
   /** The threads that have local state for each task, best first. */
   private readonly copies = new Map<StreamsTask, Thread[]>();
   /** In the order of subtopologies. */
-  private readonly tasks: Placed[] = [];
+  private readonly tasks: TaskInfo[] = [];
   private readonly standbyReplicas: number;
-  private readonly activeShare: Share;
-  private readonly wholeShare: Share;
+  private readonly activeQuota: TaskQuota;
+  private readonly totalQuota: TaskQuota;
 
   constructor({ members, tasks, standbyReplicas }: TaskAssignment) {
     const processes = new Map([...new Set(members.map(({ processId }) => processId))].sort().map(newProcess));
@@ -112,8 +112,8 @@ class Placement {
     const standbys = standbyReplicas * this.tasks.filter(({ isStateful }) => isStateful).length;
     this.processes = [...processes.values()];
     this.standbyReplicas = standbyReplicas;
-    this.activeShare = new Share(this.tasks.length, members.length);
-    this.wholeShare = new Share(this.tasks.length + standbys, members.length);
+    this.activeQuota = new TaskQuota(this.tasks.length, members.length);
+    this.totalQuota = new TaskQuota(this.tasks.length + standbys, members.length);
   }
 
   targets(): TaskTargets {
@@ -129,12 +129,12 @@ class Placement {
     for (const choose of [(task: StreamsTask) => this.owners.get(task), (task: StreamsTask) => this.bestCopy(task)]) {
       for (const task of open) {
         const thread = choose(task);
-        if (!this.activeShare.hasRoom(thread)) continue;
+        if (!this.activeQuota.hasRoom(thread)) continue;
         this.keep(thread, task, 'active');
         open.delete(task);
       }
     }
-    const byLoad = new Lightest(this.processes);
+    const byLoad = new LoadHeap(this.processes);
     for (const { task } of this.tasks) if (open.has(task)) this.spread(byLoad, task, 'active');
   }
 
@@ -144,13 +144,13 @@ class Placement {
       let left = this.standbyReplicas;
       for (; left > 0; left--) {
         const owner = this.owners.get(task);
-        const thread = this.wholeShare.hasRoom(owner) && !owner.process.tasks.has(task) ? owner : this.bestCopy(task);
-        if (!this.wholeShare.hasRoom(thread)) break;
+        const thread = this.totalQuota.hasRoom(owner) && !owner.process.tasks.has(task) ? owner : this.bestCopy(task);
+        if (!this.totalQuota.hasRoom(thread)) break;
         this.keep(thread, task, 'standby');
       }
       open.set(task, left);
     }
-    const byLoad = new Lightest(this.processes);
+    const byLoad = new LoadHeap(this.processes);
     for (const { task } of this.tasks.toReversed()) {
       for (let left = open.get(task) ?? 0; left > 0 && this.spread(byLoad, task, 'standby'); ) left -= 1;
     }
@@ -172,12 +172,12 @@ class Placement {
   }
 
   /** Assigns a task to the least loaded process that lacks it. Returns false if every process has it. */
-  private spread(byLoad: Lightest<Process>, task: StreamsTask, role: TaskRole): boolean {
+  private spread(byLoad: LoadHeap<Process>, task: StreamsTask, role: TaskRole): boolean {
     const passed: Process[] = [];
     let process = byLoad.take();
     for (; process?.tasks.has(task) === true; process = byLoad.take()) passed.push(process);
     if (process !== undefined) {
-      process.byLoad ??= new Lightest(process.threads);
+      process.byLoad ??= new LoadHeap(process.threads);
       const thread = process.byLoad.take()!;
       this.assignTask(thread, task, role);
       process.byLoad.put(thread);
@@ -192,8 +192,8 @@ class Placement {
     thread.tasks.set(task, role);
     thread.load += 1;
     thread.process.tasks.add(task);
-    if (role === 'active') this.activeShare.count(thread);
-    this.wholeShare.count(thread);
+    if (role === 'active') this.activeQuota.count(thread);
+    this.totalQuota.count(thread);
   }
 }
 

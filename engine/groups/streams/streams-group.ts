@@ -4,7 +4,7 @@ import { RecordedGroup } from '../recorded-group.ts';
 import type { TargetEpoch } from '../target-epoch.ts';
 import { streamsLimits } from './limits.ts';
 import { isReconciled, newMember, noAssignment, type StreamsMember } from './member.ts';
-import type { Holders } from './reconcile.ts';
+import type { TaskOwners } from './reconcile.ts';
 import type { GroupEpoch, StreamsRecord } from './records.ts';
 import { noTasks, type StreamsTask, type TaskRole, type Tasks } from './tasks.ts';
 import { inputsOf, type Topology, topologyBytes } from './topology.ts';
@@ -44,7 +44,7 @@ const firstTargets: TargetEpoch = { epoch: 1, atMs: 0 };
  * - The assignor gives a process each task in one role at most.
  * - The epoch of a new target assignment is higher than that of the previous one.
  */
-export class StreamsGroup extends RecordedGroup implements Holders {
+export class StreamsGroup extends RecordedGroup implements TaskOwners {
   head = firstEpoch;
   targetEpoch = firstTargets;
   /** Null only until the first records are applied. */

@@ -37,7 +37,7 @@ export interface TasksAssigned {
 const initialDelay = ['', 'initial delay'] as const;
 
 function isInInitialDelay(served: ServedStreams): boolean {
-  return (served.knownTimer(...initialDelay)?.index ?? -1) !== -1;
+  return (served.findTimer(...initialDelay)?.index ?? -1) !== -1;
 }
 
 /** The first member of an empty group waits for others, so that tasks do not move right after they start. */

@@ -39,7 +39,7 @@ export function* eachTask(lists: TaskLists): Generator<readonly [StreamsTask, Ta
 }
 
 /** In the order of subtopologies and partitions. */
-export function listed(tasks: Iterable<StreamsTask>): TaskIds[] {
+export function toTaskIds(tasks: Iterable<StreamsTask>): TaskIds[] {
   return Array.from(Map.groupBy(tasks, subtopologyOf), ([subtopologyId, some]) => ({
     subtopologyId,
     partitions: some.map(partitionOf).sort((one, other) => one - other),
@@ -52,9 +52,9 @@ export function inRole(tasks: Tasks, role: TaskRole): StreamsTask[] {
 
 export function listsOf(tasks: Tasks): TaskLists {
   return {
-    activeTasks: listed(inRole(tasks, 'active')),
-    standbyTasks: listed(inRole(tasks, 'standby')),
-    warmupTasks: listed(inRole(tasks, 'warmup')),
+    activeTasks: toTaskIds(inRole(tasks, 'active')),
+    standbyTasks: toTaskIds(inRole(tasks, 'standby')),
+    warmupTasks: toTaskIds(inRole(tasks, 'warmup')),
   };
 }
 

@@ -4,7 +4,7 @@ import type { GroupTopics } from '../consumer/group-topics.ts';
 import { metadataHash } from '../consumer/metadata-hash.ts';
 import { type Layout, layOut } from './layout.ts';
 import type { StreamsMember } from './member.ts';
-import { listed, type StreamsTask } from './tasks.ts';
+import { type StreamsTask, toTaskIds } from './tasks.ts';
 import { inputsOf, requiredTopics, type Topology } from './topology.ts';
 
 /** A topology resolved against the cluster's current topics. */
@@ -40,7 +40,7 @@ export class TopicView {
 
   /** The partitions that these tasks read. */
   partitionsOf(tasks: Iterable<StreamsTask>): { topic: string; partitions: number[] }[] {
-    return listed(tasks).flatMap(({ subtopologyId, partitions }) =>
+    return toTaskIds(tasks).flatMap(({ subtopologyId, partitions }) =>
       (this.inputs.get(subtopologyId) ?? [])
         .map((topic) => ({ topic: topic.name, partitions: partitions.filter((index) => index < topic.partitions) }))
         .filter((read) => read.partitions.length > 0),

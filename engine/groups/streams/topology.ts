@@ -50,10 +50,14 @@ export function withoutUnknownFields(subtopologies: readonly Subtopology[]): Sub
 const textOf = ({ subtopologies }: Topology): string => JSON.stringify(inOrder(subtopologies), fields);
 
 export function topologyBytes(topology: Topology): number {
-  return textOf(topology).length + streamsLimits.objectBytes * mentions(topology) + (topology.description?.length ?? 0);
+  return (
+    textOf(topology).length +
+    streamsLimits.objectBytes * countReferences(topology) +
+    (topology.description?.length ?? 0)
+  );
 }
 
-function mentions({ subtopologies }: Topology): number {
+function countReferences({ subtopologies }: Topology): number {
   let count = 0;
   for (const part of subtopologies) {
     count += inputsOf(part).length + part.repartitionSinkTopics.length + part.stateChangelogTopics.length;
@@ -64,30 +68,30 @@ function mentions({ subtopologies }: Topology): number {
 }
 
 /** Validates a topology independently of the cluster's topics. Returns null if it is valid. */
-export function topologyFault(topology: Topology): string | null {
+export function topologyError(topology: Topology): string | null {
   const { epoch, subtopologies } = topology;
   if (epoch < 0) return 'Topology epoch must be non-negative.';
   if (subtopologies.length > streamsLimits.subtopologies)
     return `A topology may have ${streamsLimits.subtopologies} subtopologies at most.`;
-  if (mentions(topology) > streamsLimits.topicMentions)
+  if (countReferences(topology) > streamsLimits.topicMentions)
     return `A topology may name ${streamsLimits.topicMentions} topics at most.`;
   const ids = new Set<string>();
   for (const part of subtopologies) {
     if (ids.has(part.subtopologyId)) return `The topology has subtopology ${part.subtopologyId} twice.`;
     ids.add(part.subtopologyId);
-    const fault = idsFault([part]) ?? subtopologyFault(part);
+    const fault = idsError([part]) ?? subtopologyError(part);
     if (fault !== null) return fault;
   }
   return null;
 }
 
-export function idsFault(parts: readonly { readonly subtopologyId: string }[]): string | null {
+export function idsError(parts: readonly { readonly subtopologyId: string }[]): string | null {
   const max = streamsLimits.subtopologyIdLength;
   const isTooLong = parts.some(({ subtopologyId }) => subtopologyId.length > max);
   return isTooLong ? `The id of a subtopology may have ${max} characters at most.` : null;
 }
 
-function subtopologyFault(part: Subtopology): string | null {
+function subtopologyError(part: Subtopology): string | null {
   for (const { name, partitions } of part.stateChangelogTopics) {
     if (partitions !== 0)
       return `Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`;

@@ -12,7 +12,7 @@ import type { StreamsGroup } from './streams-group.ts';
 import type { StreamsTask, TaskRole, Tasks } from './tasks.ts';
 
 /** What a stage depends on besides the group. */
-export interface StageFacts {
+export interface StageContext {
   readonly settings: Pick<StreamsSettings, 'warmupReplicas' | 'acceptableRecoveryLag' | 'taskOffsetIntervalMs'>;
   /** Whether restoring the task's state from scratch would take long. */
   isLarge(task: StreamsTask): boolean;
@@ -53,7 +53,7 @@ export class Stage {
   /** Warm-up tasks in progress, including those that took too long. */
   private readonly progress = new Map<StreamsTask, Progress>();
 
-  constructor(group: StreamsGroup, facts: StageFacts, last: Stage | null) {
+  constructor(group: StreamsGroup, facts: StageContext, last: Stage | null) {
     this.group = group;
     this.targetEpoch = group.targetEpoch;
     this.warmupReplicas = facts.settings.warmupReplicas;
@@ -94,7 +94,7 @@ export class Stage {
   }
 
   /** Why the next stage is due, after what this member has just reported; null if it is not. */
-  endedBy(member: StreamsMember, facts: StageFacts): string | null {
+  endReason(member: StreamsMember, facts: StageContext): string | null {
     if (this.tasks.size > 0 && this.warmupReplicas !== facts.settings.warmupReplicas)
       return 'its number of warm-up tasks has changed';
     for (const [task, role] of this.tasks.get(member.id) ?? []) {
@@ -128,7 +128,7 @@ export class Stage {
     return !assigned.has(task) || offset === unknownOffset || end === unknownOffset ? null : end - offset;
   }
 
-  private isWarm(member: StreamsMember, task: StreamsTask, { settings }: StageFacts): boolean {
+  private isWarm(member: StreamsMember, task: StreamsTask, { settings }: StageContext): boolean {
     const lag = this.lagOf(member, task);
     return lag !== null && lag <= settings.acceptableRecoveryLag;
   }
@@ -138,12 +138,12 @@ export class Stage {
    * changelog only when it fetches records, so a task whose local state was already complete never reports a lag while
    * the changelog is idle. A task that is still restoring reports a different offset each time.
    */
-  private hasStoppedAdvancing(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
+  private hasStoppedAdvancing(task: StreamsTask, { settings, nowMs }: StageContext): boolean {
     const { minLag, place } = this.progress.get(task) ?? {};
     return minLag === null && nowMs - (place?.sinceMs ?? nowMs) >= 2 * settings.taskOffsetIntervalMs;
   }
 
-  private isOverdue(task: StreamsTask, { settings, nowMs }: StageFacts): boolean {
+  private isOverdue(task: StreamsTask, { settings, nowMs }: StageContext): boolean {
     const timeoutMs = Math.max(streamsLimits.warmUpTimeoutMs, 3 * settings.taskOffsetIntervalMs);
     return nowMs - (this.progress.get(task)?.atMs ?? nowMs) >= timeoutMs;
   }

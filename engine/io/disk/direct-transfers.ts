@@ -9,7 +9,7 @@ import { toDiskError } from './errors.ts';
 import { GatheredWrites } from './gathered-writes.ts';
 import { lane, type OperationQueue } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
-import { markWritten, type RealFile, short } from './real-file.ts';
+import { markWritten, type RealFile, shortWriteError } from './real-file.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
 import { readNow, totalBytes, writeNow } from './transfer.ts';
 
@@ -69,7 +69,7 @@ export class DirectTransfers {
   ): boolean {
     if (this.policy === undefined) return false;
     if (this.mayBlock(nowMs)) {
-      this.writeAlone(file, positionBytes, buffers, nowMs, done);
+      this.writeSync(file, positionBytes, buffers, nowMs, done);
       return true;
     }
     const bytes = totalBytes(buffers);
@@ -104,7 +104,7 @@ export class DirectTransfers {
     if (!this.mayBlock(startedMs)) return false;
     this.watch.enterCall();
     const exists = existsSync(absolutePath);
-    this.timed(startedMs, 0);
+    this.recordDuration(startedMs, 0);
     return !exists;
   }
 
@@ -114,7 +114,7 @@ export class DirectTransfers {
   }
 
   /** Writes synchronously. */
-  writeAlone(
+  writeSync(
     file: RealFile,
     positionBytes: number,
     buffers: readonly Uint8Array[],
@@ -128,12 +128,12 @@ export class DirectTransfers {
     let written = 0;
     try {
       written = writeNow(file.fd, positionBytes, buffers);
-      if (written !== bytes) error = short(this.root, file, written, bytes);
+      if (written !== bytes) error = shortWriteError(this.root, file, written, bytes);
     } catch (thrown) {
       error = toDiskError(thrown, 'write', file.path);
     }
     this.descriptors.touch(file);
-    this.timed(startedMs, bytes);
+    this.recordDuration(startedMs, bytes);
     done(this.operations.verdict('write', file.path, error), written);
   }
 
@@ -166,7 +166,7 @@ export class DirectTransfers {
       file.changing = false;
       this.operations.release(file);
       const error = thrown === null ? null : toDiskError(thrown, 'write', file.path);
-      const verdict = error ?? (written === bytes ? null : short(this.root, file, written, bytes));
+      const verdict = error ?? (written === bytes ? null : shortWriteError(this.root, file, written, bytes));
       this.operations.settle(file, 'write', verdict, written, done);
     });
   }
@@ -185,7 +185,7 @@ export class DirectTransfers {
     done(this.operations.verdict('read', file.path, error), length);
   }
 
-  private timed(startedMs: number, bytes: number): void {
+  private recordDuration(startedMs: number, bytes: number): void {
     const nowMs = this.clock.monotonicMs();
     this.watch.leaveCall();
     if (this.policy?.direct(nowMs - startedMs, bytes, nowMs) !== true) return;

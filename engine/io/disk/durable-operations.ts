@@ -83,7 +83,7 @@ export const callByCall: DurableOperations = {
 };
 
 /** Runs each operation as a single pool task. */
-function atOnce(native: DurableNames): DurableOperations {
+function nativeOperations(native: DurableNames): DurableOperations {
   return {
     makeDirectory: async (path) => check(await native.makeDirectory(path), 'mkdir', path),
     syncDirectory: async (path) => check(await native.syncDirectory(path), 'open', path),
@@ -109,7 +109,7 @@ function check(outcome: number, operation: string, path: string): void {
   throw outcome < 0 ? new SyncFailure(path, error) : error;
 }
 
-export const durableOperations = durableNames === null ? callByCall : atOnce(durableNames);
+export const durableOperations = durableNames === null ? callByCall : nativeOperations(durableNames);
 
 /** Makes a rename durable. */
 export async function syncRename(from: string, to: string): Promise<void> {

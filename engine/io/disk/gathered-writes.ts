@@ -3,7 +3,7 @@ import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 
 /** Receives the result of one write: the number of bytes written, or the error. */
-export type Written = (error: Error | null, written: number) => void;
+export type WriteCallback = (error: Error | null, written: number) => void;
 
 /** Writes that go to the kernel together. The writer's thread reads the table and the buffers until it is done. */
 class Batch {
@@ -11,9 +11,9 @@ class Batch {
   count = 0;
   buffers: Uint8Array[] = [];
   bytes = 0;
-  waiting: Written[] = [];
+  waiting: WriteCallback[] = [];
 
-  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: Written): void {
+  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: WriteCallback): void {
     const row = this.count * writeColumns;
     if (row === this.table.length) {
       const larger = new Float64Array(2 * row);
@@ -88,7 +88,7 @@ export class GatheredWrites {
    * Queues a write for the next `flush`, or the end of the current event. `buffers` must stay unchanged until it
    * completes.
    */
-  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: Written): void {
+  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: WriteCallback): void {
     if (this.#gathering.count === 0) queueMicrotask(this.#flushLater);
     this.#gathering.add(fd, positionBytes, buffers, written);
   }

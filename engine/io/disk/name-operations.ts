@@ -36,7 +36,9 @@ async function statOf(path: string): Promise<Stats | null> {
 export async function list(path: string): Promise<readonly DirectoryEntry[]> {
   const entries: DirectoryEntry[] = [];
   for (const entry of await fs.readdir(path, { withFileTypes: true })) {
-    const isDirectory = entry.isSymbolicLink() ? await isDirectoryBehind(`${path}/${entry.name}`) : entry.isDirectory();
+    const isDirectory = entry.isSymbolicLink()
+      ? await resolvesToDirectory(`${path}/${entry.name}`)
+      : entry.isDirectory();
     entries.push({ name: entry.name, isDirectory });
   }
   return entries.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
@@ -84,7 +86,7 @@ export async function remove(path: string): Promise<void> {
   await fs.unlink(path).catch(unlessAbsent);
 }
 
-async function isDirectoryBehind(path: string): Promise<boolean> {
+async function resolvesToDirectory(path: string): Promise<boolean> {
   try {
     return (await fs.stat(path)).isDirectory();
   } catch (error) {

@@ -1,11 +1,11 @@
 import { closeDuplicate, duplicateDescriptor } from '../../../native-bindings/descriptors.ts';
 import { assert } from '../../base/assert.ts';
 import type { FileRegion } from '../../base/disk.ts';
-import type { Listed } from '../../base/roster.ts';
+import type { RosterMember } from '../../base/roster.ts';
 import type { RealFile } from './real-file.ts';
 
 /** A part of a RealFile that is being sent. */
-export class PinnedRegion implements FileRegion, Listed {
+export class PinnedRegion implements FileRegion, RosterMember {
   place = -1;
   fd: number;
   readonly positionBytes: number;

@@ -25,7 +25,7 @@ import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
-import { type DescriptorOwner, markWritten, RealFile, short } from './real-file.ts';
+import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './real-file.ts';
 import { LastWrite, RecentWrites } from './recent-writes.ts';
 import { RenameGate } from './rename-gate.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
@@ -140,7 +140,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     const bytes = totalBytes(buffers);
     if (this.#sparesReserve && this.health?.tryTake(positionBytes, bytes) === false) {
       done(new DiskError('ENOSPC', 'write', real.path, 'the remaining space is reserved'), 0);
@@ -148,7 +148,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     }
     const nowMs = this.#clock.monotonicMs();
     if (real.lastWrite !== null) this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, bytes, nowMs);
-    real.noteWrite(positionBytes, nowMs);
+    real.recordWrite(positionBytes, nowMs);
     this.#policy?.writing(bytes, nowMs);
     const isReady = real.fd >= 0 && !real.changing && this.#state.isOnline();
     if (!isReady || !this.#direct.tryWrite(real, positionBytes, buffers, nowMs, done)) {
@@ -163,7 +163,7 @@ export class RealDisk implements Disk, DescriptorOwner {
         const startedMs = this.#clock.monotonicMs();
         // Only the open had to use the pool; the write itself can be direct.
         if (this.#direct.mayBlock(startedMs)) {
-          this.#direct.writeAlone(real, positionBytes, buffers, startedMs, finish);
+          this.#direct.writeSync(real, positionBytes, buffers, startedMs, finish);
           return;
         }
         markWritten(real);
@@ -171,7 +171,7 @@ export class RealDisk implements Disk, DescriptorOwner {
         writePooled(real.fd, positionBytes, buffers, (error, written) => {
           this.#direct.pooledWriteEnded(startedMs, bytes);
           if (error !== null) finish(toDiskError(error, 'write', real.path), 0);
-          else finish(written === bytes ? null : short(this.root, real, written, bytes), written);
+          else finish(written === bytes ? null : shortWriteError(this.root, real, written, bytes), written);
         });
       }),
     );
@@ -183,7 +183,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     const nowMs = this.#clock.monotonicMs();
     if (recent && this.#state.isOnline()) {
       real.lastWrite ??= new LastWrite();
@@ -207,7 +207,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   pin(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     const isReady =
       this.#state.isOnline() && real.isReady(positionBytes, lengthBytes, recent, this.#clock.monotonicMs());
     if (!isReady || !this.#descriptors.pin(real)) return null;
@@ -218,13 +218,13 @@ export class RealDisk implements Disk, DescriptorOwner {
   /** Called when the last pinned region of the file was released. */
   unpinned(file: RealFile): void {
     this.#descriptors.unpinned();
-    if (!file.outlivesClose) return;
+    if (!file.isCloseDeferred) return;
     this.#descriptors.remove(file);
     this.releaseDescriptor(file);
   }
 
   sync(file: DiskFile, done: Done<void>): void {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     const start = () =>
       this.#operations.pool(lane.sync, real, 'sync', real.path, nothing, done, (finish) =>
         this.#operations.open(real, 'sync', false, finish, () => {
@@ -249,7 +249,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     real.lastWrite = null;
     real.pinnedRegions.each((pinnedRegion) => pinnedRegion.truncateTo(sizeBytes));
     this.#operations.change(real, 'truncate', nothing, done, (finish) =>
@@ -264,12 +264,12 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   close(file: DiskFile, done: Done<void>): void {
-    const real = this.#own(file);
+    const real = this.#asRealFile(file);
     real.closed = true;
     const release = () => {
       this.#files.remove(real);
       if (real.fd < 0 || real.pinnedRegions.size > 0) {
-        real.outlivesClose = real.fd >= 0;
+        real.isCloseDeferred = real.fd >= 0;
         done(null, nothing);
         return;
       }
@@ -381,7 +381,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     );
   }
 
-  #own(file: DiskFile): RealFile {
+  #asRealFile(file: DiskFile): RealFile {
     assert(file instanceof RealFile && file.owner === this, `file ${file.path} of another disk`);
     assert(!file.closed, `file ${file.path} was closed`);
     return file;

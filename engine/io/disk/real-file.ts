@@ -36,12 +36,12 @@ export class RealFile implements DiskFile {
   private freshFromBytes = 0;
   private freshSinceMs = Number.NEGATIVE_INFINITY;
   /** When a read last had to use the pool. */
-  private missedMs = Number.NEGATIVE_INFINITY;
+  private lastCacheMissMs = Number.NEGATIVE_INFINITY;
   /** Where the last check of the bytes ahead began, if it found them cached. */
   private aheadCheckedAtBytes = Number.NEGATIVE_INFINITY;
   closed = false;
   /** The file was closed while regions were pinned: the descriptor is closed when the last of them is released. */
-  outlivesClose = false;
+  isCloseDeferred = false;
   whenIdle: (() => void) | null = null;
   /** Callbacks waiting for the pending open; null if no open is pending. */
   openWaiters: (() => void)[] | null = null;
@@ -57,7 +57,7 @@ export class RealFile implements DiskFile {
     this.path = path;
   }
 
-  noteWrite(positionBytes: number, nowMs: number): void {
+  recordWrite(positionBytes: number, nowMs: number): void {
     if (nowMs - this.freshSinceMs <= freshMs) return;
     this.freshFromBytes = positionBytes;
     this.freshSinceMs = nowMs;
@@ -74,12 +74,12 @@ export class RealFile implements DiskFile {
     if (!canQueryPageCache) return recent && this.fd >= 0;
     const isFresh = recent && positionBytes >= this.freshFromBytes && nowMs - this.freshSinceMs <= 2 * freshMs;
     if (this.fd >= 0 && (isFresh || this.isInPageCache(positionBytes, lengthBytes, nowMs))) return true;
-    this.missedMs = nowMs;
+    this.lastCacheMissMs = nowMs;
     return false;
   }
 
   private isInPageCache(positionBytes: number, lengthBytes: number, nowMs: number): boolean {
-    if (nowMs - this.missedMs > coldMs) return isCached(this.fd, positionBytes, lengthBytes, 0);
+    if (nowMs - this.lastCacheMissMs > coldMs) return isCached(this.fd, positionBytes, lengthBytes, 0);
     // Checking the bytes ahead costs more than the read, so a sequential reader repeats it only now and then.
     const sinceBytes = positionBytes - this.aheadCheckedAtBytes;
     const isChecked = sinceBytes > 0 && sinceBytes < readAheadBytes / 4;
@@ -117,7 +117,7 @@ export function markWritten(file: RealFile): void {
 }
 
 /** The error for a short write, which usually means that the device is full. */
-export function short(root: string, file: RealFile, written: number, bytes: number): DiskError {
+export function shortWriteError(root: string, file: RealFile, written: number, bytes: number): DiskError {
   const { bavail, bsize } = statfsSync(root);
   const code = bavail * bsize < bytes - written ? 'ENOSPC' : 'ESHORT';
   return new DiskError(code, 'write', file.path, `${written} of ${bytes} bytes`);

@@ -25,19 +25,19 @@ export class SpeedPolicy {
   private readonly thresholds: SpeedThresholds;
   private slowSumMs = 0;
   private slowWindowEndMs = longAgo;
-  private quietMs: number;
-  private quietUntilMs = longAgo;
+  private cooldownMs: number;
+  private cooldownUntilMs = longAgo;
   private bulkSumBytes = 0;
   private bulkWindowEndMs = longAgo;
   private bulkUntilMs = longAgo;
 
   constructor(thresholds: SpeedThresholds = diskLimits.speed) {
     this.thresholds = thresholds;
-    this.quietMs = thresholds.firstQuietMs;
+    this.cooldownMs = thresholds.firstQuietMs;
   }
 
   isDirect(nowMs: number): boolean {
-    return nowMs >= this.quietUntilMs && !this.isBulk(nowMs);
+    return nowMs >= this.cooldownUntilMs && !this.isBulk(nowMs);
   }
 
   isBulk(nowMs: number): boolean {
@@ -56,7 +56,7 @@ export class SpeedPolicy {
 
   /** Notes how long a write on another thread has waited for the disk. */
   offloaded(blockedMs: number, bytes: number, nowMs: number): void {
-    if (this.isSlow(blockedMs, bytes) && !this.isDirect(nowMs)) this.quietUntilMs = nowMs + this.quietMs;
+    if (this.isSlow(blockedMs, bytes) && !this.isDirect(nowMs)) this.cooldownUntilMs = nowMs + this.cooldownMs;
   }
 
   /** Notes an operation on this thread. Returns true if it ends direct writes. */
@@ -71,9 +71,9 @@ export class SpeedPolicy {
     if (this.slowSumMs < stallMs) return false;
     this.slowSumMs = 0;
     // Short delays may come from a busy CPU, so only a repeated long one lengthens the quiet time.
-    const isRepeated = durationMs >= stallMs && nowMs - this.quietUntilMs <= maxQuietMs;
-    this.quietMs = isRepeated ? Math.min(2 * this.quietMs, maxQuietMs) : firstQuietMs;
-    this.quietUntilMs = nowMs + this.quietMs;
+    const isRepeated = durationMs >= stallMs && nowMs - this.cooldownUntilMs <= maxQuietMs;
+    this.cooldownMs = isRepeated ? Math.min(2 * this.cooldownMs, maxQuietMs) : firstQuietMs;
+    this.cooldownUntilMs = nowMs + this.cooldownMs;
     return true;
   }
 

@@ -1,4 +1,4 @@
-import { plainAddress } from '../../base/host-address.ts';
+import { normalizeAddress } from '../../base/host-address.ts';
 
 export interface Addresses {
   readonly remoteAddress: string;
@@ -15,9 +15,9 @@ export class Addressed implements Addresses {
   localPort = 0;
 
   setAddresses(addresses: Addresses): void {
-    this.remoteAddress = plainAddress(addresses.remoteAddress);
+    this.remoteAddress = normalizeAddress(addresses.remoteAddress);
     this.remotePort = addresses.remotePort;
-    this.localAddress = plainAddress(addresses.localAddress);
+    this.localAddress = normalizeAddress(addresses.localAddress);
     this.localPort = addresses.localPort;
   }
 }

@@ -48,7 +48,7 @@ function connectNative({ host, port, events, connected, tls }: SocketOptions, so
       serverName: serverNameOf(host),
       checkIdentity: (certificate) => tls.checkIdentity(host, certificate),
       secure: (slot) => {
-        transport.startAfter(slot, native!.channel);
+        transport.startAfterHandshake(slot, native!.channel);
         connected();
       },
       failed: (error) => transport.fail(error),

@@ -44,7 +44,7 @@ export class Handshakes {
   }
 
   #startTimer(handshake: Handshake): void {
-    const late = (): void => this.#giveUp(handshake, `it took more than ${limits.ms / 1000} seconds`);
+    const late = (): void => this.#abort(handshake, `it took more than ${limits.ms / 1000} seconds`);
     this.#open.set(handshake, this.#clock.schedule(limits.ms, late));
   }
 
@@ -109,20 +109,20 @@ export class Handshakes {
   #makeRoom(): boolean {
     if (this.#begun.size < limits.begunAtOnce) return true;
     const [oldestMs] = this.#begun.values();
-    const leftMs = oldestMs + limits.staleMs - this.#clock.monotonicMs();
-    if (leftMs > 0) this.#staleTimer = this.#clock.schedule(Math.ceil(leftMs), () => this.#startNextBatch());
+    const remainingMs = oldestMs + limits.staleMs - this.#clock.monotonicMs();
+    if (remainingMs > 0) this.#staleTimer = this.#clock.schedule(Math.ceil(remainingMs), () => this.#startNextBatch());
     else this.#abortOldest(this.#begun.keys());
-    return leftMs <= 0;
+    return remainingMs <= 0;
   }
 
   #abortOldest(handshakes: Iterable<Handshake>): void {
     for (const oldest of handshakes) {
-      this.#giveUp(oldest, 'too many handshakes are in progress');
+      this.#abort(oldest, 'too many handshakes are in progress');
       return;
     }
   }
 
-  #giveUp(handshake: Handshake, reason: string): void {
+  #abort(handshake: Handshake, reason: string): void {
     this.done(handshake);
     handshake.giveUp(reason);
   }

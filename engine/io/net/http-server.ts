@@ -2,7 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { isLoopback } from '../../base/host-address.ts';
 import { httpLimits } from '../../base/limits.ts';
 import { BindError } from './bind-error.ts';
-import { namesThisMachine } from './loopback.ts';
+import { isAllowedHost } from './loopback.ts';
 
 // An `import` would evaluate every export, and thus load an HTTP client, which takes 200 ms.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -97,7 +97,7 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
     send(response, { status: 405, contentType: plain, body: 'GET and HEAD only\n' });
     return;
   }
-  if (isLoopback(options.host) && !namesThisMachine(headers.host, options.allowedHosts)) {
+  if (isLoopback(options.host) && !isAllowedHost(headers.host, options.allowedHosts)) {
     send(response, { status: 421, contentType: plain, body: 'this host name is not allowed\n' });
     return;
   }

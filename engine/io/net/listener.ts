@@ -13,7 +13,7 @@ import { threadTls } from './native-tls.ts';
 import { NativeTransport } from './native-transport.ts';
 import { rewrap } from './rewrap.ts';
 import { SocketTransport } from './socket-transport.ts';
-import type { Secured, TlsServer } from './tls-server.ts';
+import type { HandshakeCallbacks, TlsServer } from './tls-server.ts';
 
 const ebadf = 9;
 
@@ -70,7 +70,7 @@ function adoptEncrypted(fd: number, remoteAddress: string, accept: AcceptOptions
   transport.setAddresses({ remoteAddress, remotePort: 0, localAddress: '', localPort: 0 });
   const events = accept(transport);
   const take = (slot: number): number => native.tls.take(tlsOffer, slot, sockets.native.descriptor(slot));
-  if (events !== null) transport.startEncryptedOn(fd, events, native.channel, take);
+  if (events !== null) transport.startEncryptedWithFd(fd, events, native.channel, take);
   return true;
 }
 
@@ -247,7 +247,7 @@ function beginNativeHandshake(
     ...native,
     sockets,
     secure: (slot, certificate) => {
-      transport.startAfter(slot, channel);
+      transport.startAfterHandshake(slot, channel);
       events.secured?.(certificate === null ? null : subjectOf(certificate));
     },
     failed: (reason, isFault) => {
@@ -262,7 +262,7 @@ function beginNativeHandshake(
 
 function beginTls(transport: SocketTransport, socket: Socket, events: TransportEvents, tls: TlsServer): void {
   transport.setEvents(events);
-  const secure: Secured = {
+  const secure: HandshakeCallbacks = {
     secure: (encrypted, certificate) => {
       events.secured?.(certificate === null ? null : subjectOf(certificate));
       if (transport.isEnding) encrypted.destroy();

@@ -29,7 +29,7 @@ export class NativeHandshake implements PolledSocket, PendingConnection, Handsha
   #isWanted = false;
   #hasBegun = false;
   #isStepping = false;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(options: NativeHandshakeOptions) {
     this.#options = options;
@@ -39,26 +39,26 @@ export class NativeHandshake implements PolledSocket, PendingConnection, Handsha
   start(fd: number): number {
     this.#slot = this.#options.sockets.add(fd, this);
     if (this.#slot < 0) return this.#slot;
-    if (this.#isWanted) this.#await();
+    if (this.#isWanted) this.#startWaiting();
     else this.#watch(0);
     return 0;
   }
 
   wanted(): void {
-    if (this.#isWanted || this.#isOver) return;
+    if (this.#isWanted || this.#isFinished) return;
     this.#isWanted = true;
-    if (this.#slot >= 0) this.#await();
+    if (this.#slot >= 0) this.#startWaiting();
   }
 
   /** Starts the handshake timeout. */
-  #await(): void {
+  #startWaiting(): void {
     handshakes.add(this);
     this.#watch(pollIn);
   }
 
   destroy(): void {
-    if (this.#isOver) return;
-    this.#over();
+    if (this.#isFinished) return;
+    this.#finish();
     if (!this.#isStepping) this.#close();
   }
 
@@ -110,19 +110,19 @@ export class NativeHandshake implements PolledSocket, PendingConnection, Handsha
 
   #afterStep(result: number): void {
     const { tls, secure, failed } = this.#options;
-    if (this.#isOver) this.#close();
+    if (this.#isFinished) this.#close();
     else if (result === wantsRead) this.#watch(pollIn);
     else if (result === wantsWrite) this.#watch(pollOut);
     else if (result === tlsFailure) failed(reasonOf(tls.reason()), true);
     else if (result < 0) failed(getSystemErrorName(result), false);
     else {
-      this.#over();
+      this.#finish();
       secure(this.#slot, peerCertificate(tls, this.#slot));
     }
   }
 
-  #over(): void {
-    this.#isOver = true;
+  #finish(): void {
+    this.#isFinished = true;
     handshakes.done(this);
   }
 

@@ -105,7 +105,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     });
   }
 
-  /** Prepares for a connection that begins with a handshake. Call `startAfter` when that is done. */
+  /** Prepares for a connection that begins with a handshake. Call `startAfterHandshake` when that is done. */
   waitForHandshake(beginning: PendingConnection, events: TransportEvents): void {
     this.#events = events;
     this.#connecting = beginning;
@@ -115,7 +115,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   }
 
   /** Takes over the socket in this slot after its handshake. */
-  startAfter(slot: number, channel: ByteChannel): void {
+  startAfterHandshake(slot: number, channel: ByteChannel): void {
     this.#connecting = null;
     this.#table.setOwner(slot, this);
     this.#slot = slot;
@@ -123,7 +123,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#watched = watchUnknown;
     this.#isBlocked = false;
     this.#send();
-    this.#watch(this.#wanted());
+    this.#watch(this.#interestFlags());
     this.#readPending();
   }
 
@@ -152,13 +152,18 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
    * Like `startOn`, for an already encrypted connection. `take` moves its TLS state to the slot, and returns 0 or the
    * negative errno.
    */
-  startEncryptedOn(fd: number, events: TransportEvents, channel: ByteChannel, take: (slot: number) => number): void {
+  startEncryptedWithFd(
+    fd: number,
+    events: TransportEvents,
+    channel: ByteChannel,
+    take: (slot: number) => number,
+  ): void {
     this.#events = events;
     this.writeFile = undefined;
     this.#add(fd);
     const failure = this.#slot < 0 ? this.#slot : take(this.#slot);
     if (failure < 0) this.#fail('accept', failure);
-    else this.startAfter(this.#slot, channel);
+    else this.startAfterHandshake(this.#slot, channel);
   }
 
   #add(fd: number | null): void {
@@ -213,7 +218,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   resumeReading(): void {
     this.#isReading = true;
-    this.#watch(this.#wanted());
+    this.#watch(this.#interestFlags());
     if (this.#channel.hasPending !== undefined) this.#readPending();
     if (this.#connecting !== null && 'wanted' in this.#connecting) this.#connecting.wanted();
   }
@@ -292,7 +297,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#isBlocked = false;
     this.#send();
     if (this.#isClosed || this.#isBlocked) return;
-    this.#watch(this.#wanted());
+    this.#watch(this.#interestFlags());
     if (this.#unsentBytes === 0) this.#events.drained?.();
   }
 
@@ -327,7 +332,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   #awaitWritable(): void {
     this.#isBlocked = true;
-    this.#watch(this.#wanted());
+    this.#watch(this.#interestFlags());
   }
 
   /** Sends a file region, or the buffers before the next one, up to about `maxBytes`. Returns the byte count. */
@@ -384,7 +389,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     this.#head = 0;
   }
 
-  #wanted(): number {
+  #interestFlags(): number {
     const toRead = this.#isReading ? pollIn : this.#closesWithPeer ? pollPeerDone : 0;
     return (this.#hasEnded ? 0 : toRead) | (this.#isBlocked ? pollOut : 0);
   }
@@ -399,7 +404,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   /** Handles data or an error while reading is paused. Otherwise the poll event would fire forever. */
   #suppressReadEvents(): void {
-    const wanted = this.#wanted();
+    const wanted = this.#interestFlags();
     if (this.#watched !== wanted) this.#watch(wanted);
     else if (this.#closesWithPeer) this.destroy();
     // A blocked write still needs its event, and reports the error if there is one.
@@ -409,7 +414,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
 
   #ended(): void {
     this.#hasEnded = true;
-    this.#watch(this.#wanted());
+    this.#watch(this.#interestFlags());
     this.#events.ended();
     if (this.#isEnding) this.#finish();
   }

@@ -15,12 +15,12 @@ type WriteDone = (failed: boolean) => void;
 export class SocketTransport extends Addressed implements Transport {
   #socket: Socket | null = null;
   /** The raw socket before the handshake, and the function that starts the handshake. */
-  #unready: Socket | null = null;
+  #pendingSocket: Socket | null = null;
   #begin: (() => void) | null = null;
   #events: TransportEvents | null = null;
   #corks = 0;
   /** The socket was created with `onread`, so its handle is the plaintext connection itself. */
-  #lands = false;
+  #readsInPlace = false;
   #reading = true;
   #ending = false;
   #closed = false;
@@ -56,13 +56,13 @@ export class SocketTransport extends Addressed implements Transport {
    * If the connection closes earlier, so does the transport.
    */
   waitFor(socket: Socket, begin: () => void): void {
-    this.#unready = socket;
+    this.#pendingSocket = socket;
     this.#begin = begin;
     socket.on('error', (error: Error) => {
       this.#error ??= error;
     });
     socket.once('close', () => {
-      if (this.#socket === null) this.#gone();
+      if (this.#socket === null) this.#onClose();
     });
     if (this.#reading) this.#beginOnce();
   }
@@ -90,12 +90,12 @@ export class SocketTransport extends Addressed implements Transport {
     const events = this.#events;
     assert(this.#socket === null && events !== null, 'one socket, and events for it');
     this.#socket = socket;
-    this.#lands = lands;
+    this.#readsInPlace = lands;
     socket.on('error', (error: Error) => {
       this.#error = error;
     });
     socket.on('end', () => events.ended());
-    socket.on('close', () => this.#gone());
+    socket.on('close', () => this.#onClose());
     if (!lands) socket.on('data', (chunk: Uint8Array) => this.#copyIn(chunk));
     if (this.#reading) socket.resume();
     else socket.pause();
@@ -146,13 +146,13 @@ export class SocketTransport extends Addressed implements Transport {
     if (this.#ending || this.#closed) return;
     this.#ending = true;
     this.#flush();
-    if (this.#socket === null) this.#unready?.destroy();
+    if (this.#socket === null) this.#pendingSocket?.destroy();
     else this.#socket.end();
   }
 
   detach(): number | null {
     const socket = this.#socket;
-    if (socket === null || socket.destroyed || this.#ending || !this.#lands) return null;
+    if (socket === null || socket.destroyed || this.#ending || !this.#readsInPlace) return null;
     assert(this.#unsentBytes === 0, 'what is unsent would be lost');
     const offer = detach(socket);
     if (offer !== null) this.#ending = true;
@@ -161,7 +161,7 @@ export class SocketTransport extends Addressed implements Transport {
 
   destroy(reset = false): void {
     this.#ending = true;
-    const socket = this.#socket ?? this.#unready;
+    const socket = this.#socket ?? this.#pendingSocket;
     if (socket === null || socket.destroyed) return;
     if (reset && !('encrypted' in socket)) socket.resetAndDestroy();
     else socket.destroy();
@@ -216,7 +216,7 @@ export class SocketTransport extends Addressed implements Transport {
     if (this.#unsentBytes === 0) this.#events?.drained?.();
   }
 
-  #gone(): void {
+  #onClose(): void {
     this.#closed = true;
     this.#ending = true;
     while (this.#sent.length > 0) {
@@ -253,7 +253,7 @@ export class SocketTransport extends Addressed implements Transport {
 /** Lengths and callbacks in the order of the writes, without an object for each write. */
 class SentFifo {
   #bytes: number[] = [];
-  #dones: (WriteDone | undefined)[] = [];
+  #callbacks: (WriteDone | undefined)[] = [];
   #head = 0;
 
   get length(): number {
@@ -261,29 +261,29 @@ class SentFifo {
   }
 
   get oldestDone(): WriteDone | undefined {
-    return this.#dones[this.#head];
+    return this.#callbacks[this.#head];
   }
 
   get oldestHeld(): WriteDone | undefined {
-    return this.#dones.find((done) => done !== undefined);
+    return this.#callbacks.find((done) => done !== undefined);
   }
 
   push(bytes: number, done: WriteDone | undefined): void {
     this.#bytes.push(bytes);
-    this.#dones.push(done);
+    this.#callbacks.push(done);
   }
 
   /** Removes the oldest write and returns its length. */
   shift(): number {
     const bytes = this.#bytes[this.#head]!;
-    this.#dones[this.#head++] = undefined;
+    this.#callbacks[this.#head++] = undefined;
     if (this.#head === this.#bytes.length) {
       this.#bytes.length = 0;
-      this.#dones.length = 0;
+      this.#callbacks.length = 0;
       this.#head = 0;
     } else if (this.#head >= 1024 && this.#head * 2 >= this.#bytes.length) {
       this.#bytes = this.#bytes.slice(this.#head);
-      this.#dones = this.#dones.slice(this.#head);
+      this.#callbacks = this.#callbacks.slice(this.#head);
       this.#head = 0;
     }
     return bytes;

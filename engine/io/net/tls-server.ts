@@ -8,7 +8,7 @@ import { type NativeContext, nativeContext } from './native-tls.ts';
 import { contextOptions } from './tls-options.ts';
 
 /** Callbacks for the result of a handshake. */
-export interface Secured {
+export interface HandshakeCallbacks {
   /** `certificate` is the client's certificate in DER; null if it presented none. */
   secure(socket: TLSSocket, certificate: Uint8Array | null): void;
   /** The connection is closed. */
@@ -30,7 +30,7 @@ export class TlsServer {
   #server: Server | null = null;
   #native: NativeServer | null | undefined;
   /** Keyed by client address and port, which is all that identifies a connection in the events of Node's server. */
-  readonly #waiting = new Map<string, Secured>();
+  readonly #waiting = new Map<string, HandshakeCallbacks>();
   readonly #refused: (client: string, reason: string) => void;
 
   constructor(material: TlsMaterial, refused: (client: string, reason: string) => void) {
@@ -61,7 +61,7 @@ export class TlsServer {
   }
 
   /** Begins the handshake when the client's first byte arrives. */
-  accept(socket: Socket, secured: Secured): void {
+  accept(socket: Socket, secured: HandshakeCallbacks): void {
     const key = keyOf(socket);
     const { remoteAddress = '' } = socket;
     const fail = (reason: string): void => {
@@ -70,7 +70,7 @@ export class TlsServer {
       secured.failed(reason);
       socket.destroy();
     };
-    const waiting: Secured = {
+    const waiting: HandshakeCallbacks = {
       secure: (encrypted, certificate) => {
         handshakes.done(handshake);
         secured.secure(encrypted, certificate);
@@ -136,7 +136,7 @@ export class TlsServer {
     }
   }
 
-  #take(socket: Socket): Secured | undefined {
+  #take(socket: Socket): HandshakeCallbacks | undefined {
     const key = keyOf(socket);
     const secured = this.#waiting.get(key);
     this.#waiting.delete(key);

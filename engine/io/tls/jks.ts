@@ -21,7 +21,7 @@ const digestWords = Buffer.from('Mighty Aphrodite');
 const keyProtector = '1.3.6.1.4.1.42.2.17.1.1';
 const jceksKeyProtector = '1.3.6.1.4.1.42.2.19.1';
 
-class Fields {
+class FieldReader {
   private readonly bytes: Buffer;
   at = 0;
 
@@ -46,7 +46,7 @@ class Fields {
 
 /** Without a password, the integrity check is skipped, as in Java. Throws DerError or WrongPassword. */
 export function readJks(bytes: Buffer, password: string | null): JksContent {
-  const fields = new Fields(bytes);
+  const fields = new FieldReader(bytes);
   fields.number();
   const version = fields.number();
   if (version !== 1 && version !== 2) throw new DerError(`it has the unknown version ${version}`);

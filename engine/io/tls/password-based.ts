@@ -46,7 +46,7 @@ export function boundedCount(from: Element | undefined): number {
   return count;
 }
 
-function known<T>(table: Readonly<Record<string, T>>, id: string): T {
+function lookUpAlgorithm<T>(table: Readonly<Record<string, T>>, id: string): T {
   const found = Object.hasOwn(table, id) ? table[id] : undefined;
   if (found === undefined) throw new DerError(`it is protected by an unknown algorithm, ${id}`);
   return found;
@@ -82,7 +82,7 @@ export async function decrypt(
 ): Promise<Uint8Array | null> {
   const [id, parameters] = elementsOf(algorithm);
   if (oidOf(id) === pbes2) return decryptPbes2(parameters, encrypted, password);
-  const { name, keyBytes } = known(oldCiphers, oidOf(id));
+  const { name, keyBytes } = lookUpAlgorithm(oldCiphers, oidOf(id));
   const [salt, iterations] = elementsOf(parameters);
   const count = boundedCount(iterations);
   const key = pkcs12Bytes('sha1', 1, password, octetsOf(salt), count, keyBytes);
@@ -97,7 +97,7 @@ async function decryptPbes2(
 ): Promise<Uint8Array | null> {
   const [derivation, scheme] = elementsOf(parameters);
   const [schemeId, iv] = elementsOf(scheme);
-  const { name, keyBytes } = known(ciphers, oidOf(schemeId));
+  const { name, keyBytes } = lookUpAlgorithm(ciphers, oidOf(schemeId));
   const key = await pbkdf2Key(derivation, password, keyBytes);
   return decipher(name, key, octetsOf(iv), encrypted);
 }
@@ -112,7 +112,7 @@ export async function pbkdf2Key(
   if (oidOf(id) !== pbkdf2Id) throw new DerError(`it is protected by an unknown algorithm, ${oidOf(id)}`);
   const [salt, iterations, ...rest] = elementsOf(parameters);
   const prf = rest.find(({ tag }) => tag === 0x30);
-  const hmac = prf === undefined ? 'sha1' : known(hmacs, oidOf(elementsOf(prf)[0]));
+  const hmac = prf === undefined ? 'sha1' : lookUpAlgorithm(hmacs, oidOf(elementsOf(prf)[0]));
   return derive(password, octetsOf(salt), boundedCount(iterations), keyBytes, hmac);
 }
 

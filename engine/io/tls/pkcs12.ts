@@ -52,7 +52,7 @@ export async function readPkcs12(
   const keys: { id: string; der: Uint8Array }[] = [];
   const certificates: { id: string; der: Uint8Array }[] = [];
   for (const part of elementsOf(element(content))) {
-    for (const { type, value, id } of bagsOf(element(await plainOf(part, password)))) {
+    for (const { type, value, id } of bagsOf(element(await plaintextOf(part, password)))) {
       if (type === `${bagType}1`) keys.push({ id, der: value.whole });
       else if (type === `${bagType}2`) keys.push({ id, der: await keyOf(value, keyPassword) });
       else if (type === `${bagType}3`) {
@@ -72,21 +72,21 @@ function partOf(info: Element | undefined, type: string): Element {
 }
 
 /** The bags of one part of the store, as bytes. */
-async function plainOf(part: Element, password: string | null): Promise<Uint8Array> {
+async function plaintextOf(part: Element, password: string | null): Promise<Uint8Array> {
   const [type, content] = elementsOf(part);
   if (oidOf(type) === data) return octetsOf(elementsOf(content)[0]);
   if (oidOf(type) !== encryptedData) throw new DerError('it is protected by a key, not by a password');
   const [, info] = elementsOf(elementsOf(content)[0]);
   const [, algorithm, encrypted] = elementsOf(info);
-  return opened(algorithm, octetsOf(encrypted), password);
+  return decryptOrThrow(algorithm, octetsOf(encrypted), password);
 }
 
 function keyOf(value: Element, password: string | null): Promise<Uint8Array> {
   const [algorithm, encrypted] = elementsOf(value);
-  return opened(algorithm, octetsOf(encrypted), password);
+  return decryptOrThrow(algorithm, octetsOf(encrypted), password);
 }
 
-async function opened(
+async function decryptOrThrow(
   algorithm: Element | undefined,
   encrypted: Uint8Array,
   password: string | null,
@@ -125,7 +125,7 @@ async function isAuthentic(mac: Element, content: Uint8Array, password: string):
   const { name, key } =
     oidOf(id) === pbmac1
       ? await macKey(parameters, password, digest.length)
-      : oldMacKey(oidOf(id), octetsOf(salt), iterations, password, digest.length);
+      : legacyMacKey(oidOf(id), octetsOf(salt), iterations, password, digest.length);
   const found = createHmac(name, key).update(content).digest();
   return found.length === digest.length && timingSafeEqual(found, digest);
 }
@@ -142,7 +142,7 @@ async function macKey(
   return { name, key: await pbkdf2Key(derivation, password, keyBytes) };
 }
 
-function oldMacKey(
+function legacyMacKey(
   id: string,
   salt: Uint8Array,
   iterations: Element | undefined,

@@ -15,7 +15,7 @@ const blockBytes = 8;
 const shifts = [1, 2, 3, 5] as const;
 
 /** Expands the key to 64 words. The effective key length equals the actual length. */
-function expanded(key: Uint8Array): Uint16Array {
+function expandKey(key: Uint8Array): Uint16Array {
   const bytes = new Uint8Array(128);
   bytes.set(key);
   const { length } = key;
@@ -42,7 +42,7 @@ function decryptBlock(words: Uint16Array, keys: Uint16Array): void {
 /** Decrypts whole blocks, and removes the padding. Null if there is no valid padding: the key is wrong. */
 export function decryptRc2(key: Uint8Array, iv: Uint8Array, encrypted: Uint8Array): Uint8Array | null {
   if (encrypted.length === 0 || encrypted.length % blockBytes !== 0) return null;
-  const keys = expanded(key);
+  const keys = expandKey(key);
   const plain = Buffer.alloc(encrypted.length);
   let before = iv;
   for (let at = 0; at < encrypted.length; at += blockBytes) {

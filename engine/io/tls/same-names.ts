@@ -18,13 +18,13 @@ export function checkSameNames(
   if (!mayDiffer.subject && was !== is) {
     throw new KeyStoreError(`the new certificate is for ${is}, the old one for ${was} (see ssl.allow.dn.changes)`);
   }
-  const names = alternativesOf(renewed);
-  const lost = alternativesOf(old).filter((name) => !names.includes(name));
+  const names = altNamesOf(renewed);
+  const lost = altNamesOf(old).filter((name) => !names.includes(name));
   if (!mayDiffer.alternatives && lost.length > 0) {
     throw new KeyStoreError(`the new certificate lacks ${lost.join(', ')} (see ssl.allow.san.changes)`);
   }
 }
 
-function alternativesOf({ subjectAltName }: X509Certificate): string[] {
+function altNamesOf({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(', ') ?? [];
 }

@@ -40,7 +40,7 @@ export class BatchFilter {
   /**
    * A batch was too large to decompress and was kept as is. Later tombstones may cover its keys, so they are kept too.
    */
-  #hasUnread = false;
+  #hasUnreadBatch = false;
 
   constructor(options: FilterOptions) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class BatchFilter {
     const isKeptEmpty = isLast || this.#isLastOfProducer(bytes, at, isControl);
     if (isDiscarded) return isKeptEmpty ? this.#empty(bytes, at) : null;
     if (!this.#records.open(bytes, at)) {
-      this.#hasUnread = true;
+      this.#hasUnreadBatch = true;
       return bytes.subarray(at, at + batchSizeBytes(bytes, at));
     }
     const kept = this.#rewriter.kept;
@@ -89,7 +89,7 @@ export class BatchFilter {
     const { offset } = cursor;
     if (offset > map.latestOffset) return true;
     if (cursor.keyLength < 0 || offset < map.get(cursor.bytes, cursor.keyAt, cursor.keyLength)) return false;
-    return cursor.valueLength >= 0 || !isPastHorizon || this.#hasUnread;
+    return cursor.valueLength >= 0 || !isPastHorizon || this.#hasUnreadBatch;
   }
 
   /**

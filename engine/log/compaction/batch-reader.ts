@@ -23,7 +23,7 @@ import {
   minBatchBytes,
   StoredHeader,
 } from '../../protocol/records/old-batches.ts';
-import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
+import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
 import { CleaningError } from './cleaning-error.ts';
 import type { SourceSegment } from './cleaning-request.ts';
 
@@ -77,7 +77,7 @@ export async function readBatches(
       if (!isIntact) throw corrupt(file, position + at);
       const endBytes = position + at + size;
       const continuesWith = header.isOld
-        ? visit(upgraded(context, buffer, at, nextOffset), 0, endBytes, oldCodecOf(header))
+        ? visit(upgraded(context, buffer, at, nextOffset), 0, endBytes, legacyCodecOf(header))
         : visit(buffer, at, endBytes, compressionCodec.none);
       nextOffset = batchLastOffset(header.bytes, header.at) + 1;
       if (!(continuesWith === true || (continuesWith !== false && (await continuesWith)))) return;
@@ -85,7 +85,7 @@ export async function readBatches(
     }
     const waiting = context.applyThrottle(at);
     if (waiting !== undefined) await waiting;
-    if (at === 0) buffer = larger(buffer, read, file, position);
+    if (at === 0) buffer = growBuffer(buffer, read, file, position);
     position += at;
   }
 }
@@ -93,14 +93,14 @@ export async function readBatches(
 function upgraded(context: ReadContext, bytes: Uint8Array, at: number, fromOffset: number): Uint8Array {
   const { checksum, compression } = context;
   try {
-    return upgradeOldBatch(bytes, at, fromOffset, checksum, compression, batchLimits.inflatedBytes);
+    return upgradeLegacyBatch(bytes, at, fromOffset, checksum, compression, batchLimits.inflatedBytes);
   } catch (error) {
     if (error instanceof CompressionError) throw new CleaningError(error.reason, error.message);
     throw error;
   }
 }
 
-function oldCodecOf({ bytes, at }: StoredHeader): CompressionCodec {
+function legacyCodecOf({ bytes, at }: StoredHeader): CompressionCodec {
   return batchCodec(bytes, at) as CompressionCodec;
 }
 
@@ -114,7 +114,7 @@ function isInOrder({ bytes, at }: StoredHeader, nextOffset: number, endOffset: n
 }
 
 /** Allocates a buffer large enough for the batch at the start of `buffer`, which must lie within the file. */
-function larger(buffer: Uint8Array, read: number, file: DiskFile, position: number): Uint8Array<ArrayBuffer> {
+function growBuffer(buffer: Uint8Array, read: number, file: DiskFile, position: number): Uint8Array<ArrayBuffer> {
   if (!hasBatchHeader(buffer, 0, read)) throw corrupt(file, position);
   const size = batchSizeBytes(buffer, 0);
   if (size <= buffer.length) throw corrupt(file, position);

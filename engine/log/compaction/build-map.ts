@@ -67,12 +67,12 @@ class MapBuilder {
     const lastOffset = batchLastOffset(bytes, at);
     if (lastOffset < this.#fromOffset) return true;
     if (batchIsControl(bytes, at)) this.#transactions.endsEmptyTransaction(bytes, at);
-    else if (!this.#transactions.isAborted(bytes, at) && !this.#takeRecords(bytes, at)) return false;
+    else if (!this.#transactions.isAborted(bytes, at) && !this.#addRecords(bytes, at)) return false;
     this.#map.latestOffset = Math.max(this.#map.latestOffset, lastOffset);
     return true;
   }
 
-  #takeRecords(bytes: Uint8Array, at: number): boolean {
+  #addRecords(bytes: Uint8Array, at: number): boolean {
     const map = this.#map;
     // A batch that cannot be decompressed is not mapped. The records that it supersedes are kept, which is harmless.
     if (!this.#records.open(bytes, at)) return true;

@@ -93,7 +93,7 @@ class Cleaning {
       request.directory,
       request.segments.filter(({ baseOffset }) => baseOffset < endOffset),
     );
-    const transactions = new TransactionTracker(request.aborted, (aborted) => this.#writer?.noteAbort(aborted));
+    const transactions = new TransactionTracker(request.aborted, (aborted) => this.#writer?.recordAbort(aborted));
     const { lastRecords, nowMs, deleteRetentionMs, keepsTombstones } = request;
     const options = {
       map,

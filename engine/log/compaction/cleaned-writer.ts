@@ -48,7 +48,7 @@ export class CleanedWriter {
     await asPromise<number>((done) => this.#disk.write(this.#file, 0, [new Uint8Array(0)], done));
   }
 
-  noteAbort(transaction: AbortedTransaction): void {
+  recordAbort(transaction: AbortedTransaction): void {
     this.#indexes.transactions.append(transaction);
   }
 

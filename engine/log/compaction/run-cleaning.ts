@@ -26,13 +26,13 @@ export function runCleaning(
   done: (report: CleaningReport) => void,
 ): void {
   if (state.cleaning !== null || !state.mayBeCleaned) {
-    done(ended('stopped', 'the log cannot be cleaned now'));
+    done(emptyReport('stopped', 'the log cannot be cleaned now'));
     return;
   }
   new RunningCleaning(state, plan, settings, jobs, done).start();
 }
 
-function ended(status: 'stopped' | 'failed', detail: string): CleaningReport {
+function emptyReport(status: 'stopped' | 'failed', detail: string): CleaningReport {
   return { status, detail, cleanedOffset: -1, bytesRead: 0, bytesWritten: 0 };
 }
 
@@ -67,8 +67,8 @@ class RunningCleaning implements ActiveCleaning {
     state.cleaning = this;
     const from = state.segments[0].baseOffset;
     collectAborted(state, from, this.#plan.firstUncleanableOffset, (error, aborted) => {
-      if (error !== null) this.#end(ended('failed', error.message));
-      else if (this.#isStopped || state.isClosed) this.#end(ended('stopped', 'it was cancelled'));
+      if (error !== null) this.#end(emptyReport('failed', error.message));
+      else if (this.#isStopped || state.isClosed) this.#end(emptyReport('stopped', 'it was cancelled'));
       else this.#begin({ ...requestOf(state, this.#plan, this.#settings), aborted });
     });
   }

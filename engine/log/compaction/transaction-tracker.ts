@@ -21,20 +21,20 @@ interface OngoingAbort {
  */
 export class TransactionTracker {
   /** Upcoming aborted transactions, by descending first offset. */
-  readonly #coming: AbortedTransaction[];
+  readonly #upcoming: AbortedTransaction[];
   readonly #aborted = new Map<ProducerKey, OngoingAbort>();
   readonly #committed = new Set<ProducerKey>();
   readonly #onAbort: (transaction: AbortedTransaction) => void;
 
   /** `onAbort` is called at the marker of each aborted transaction of which a batch was seen. */
   constructor(aborted: readonly AbortedTransaction[], onAbort: (transaction: AbortedTransaction) => void = () => {}) {
-    this.#coming = [...aborted].sort((a, b) => b.firstOffset - a.firstOffset);
+    this.#upcoming = [...aborted].sort((a, b) => b.firstOffset - a.firstOffset);
     this.#onAbort = onAbort;
   }
 
   /** Whether a batch of data belongs to an aborted transaction. */
   isAborted(bytes: Uint8Array, at: number): boolean {
-    this.#reach(bytes, at);
+    this.#advanceTo(bytes, at);
     if (!batchIsTransactional(bytes, at)) return false;
     const producerId = readProducerKey(bytes, at + batchLayout.producerId);
     const aborted = this.#aborted.get(producerId);
@@ -48,7 +48,7 @@ export class TransactionTracker {
 
   /** Whether a control batch ends a transaction with no remaining batches. */
   endsEmptyTransaction(bytes: Uint8Array, at: number): boolean {
-    this.#reach(bytes, at);
+    this.#advanceTo(bytes, at);
     // An empty control batch was cleaned before.
     if (batchRecordCount(bytes, at) === 0) return true;
     const marker = readEndTransactionMarker(bytes, at);
@@ -63,11 +63,11 @@ export class TransactionTracker {
   }
 
   /** Skips transactions that ended before the batch: retention may have deleted their markers meanwhile. */
-  #reach(bytes: Uint8Array, at: number): void {
+  #advanceTo(bytes: Uint8Array, at: number): void {
     const baseOffset = batchBaseOffset(bytes, at);
     const lastOffset = batchLastOffset(bytes, at);
-    while ((this.#coming.at(-1)?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
-      const next = this.#coming.pop()!;
+    while ((this.#upcoming.at(-1)?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
+      const next = this.#upcoming.pop()!;
       if (next.lastOffset >= baseOffset) this.#aborted.set(next.producerId, { transaction: next, hasBatches: false });
     }
   }

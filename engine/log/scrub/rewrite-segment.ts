@@ -2,7 +2,7 @@ import { pause } from '../../base/pause.ts';
 import { completed, promised } from '../../base/promised.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchNextOffset, batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import { isIntactStoredBatch, isOldBatch } from '../../protocol/records/old-batches.ts';
+import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import { CleanedWriter } from '../compaction/cleaned-writer.ts';
 import { swapInSegment } from '../compaction/replace-segments.ts';
 import { LogError } from '../log-error.ts';
@@ -43,11 +43,11 @@ export async function rewriteSegment(
   let isFinished = false;
   try {
     await writer.begin();
-    for (const transaction of aborted) writer.noteAbort(transaction);
+    for (const transaction of aborted) writer.recordAbort(transaction);
     let nextOffset = baseOffset;
     for await (const batch of splice(state, segment, replacements)) {
       requireCurrent();
-      const isIntact = !isOldBatch(batch, 0) && isIntactStoredBatch(batch, 0, state.environment.checksum);
+      const isIntact = !isLegacyBatch(batch, 0) && isIntactStoredBatch(batch, 0, state.environment.checksum);
       if (!isIntact || batchBaseOffset(batch, 0) < nextOffset) throw cannotCopy(segment);
       nextOffset = batchNextOffset(batch, 0);
       await writer.append(batch);

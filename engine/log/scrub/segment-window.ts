@@ -2,7 +2,7 @@ import type { Checksum } from '../../base/codec.ts';
 import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts';
 import { promised } from '../../base/promised.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import { isOldBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
+import { isLegacyBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
 
 export const windowBytes = 1024 * 1024;
 /** The unit in which a disk fails, and to which direct I/O is aligned. */
@@ -68,7 +68,7 @@ export class SegmentWindow {
   /** Verifies the CRC of a batch of any size. Its header is in memory before and afterwards. */
   async isIntact(positionBytes: number, checksum: Checksum): Promise<boolean> {
     const at = positionBytes - this.startBytes;
-    const isOld = isOldBatch(this.bytes, at);
+    const isOld = isLegacyBatch(this.bytes, at);
     const crc = storedCrc(this.bytes, at);
     const sizeBytes = batchSizeBytes(this.bytes, at);
     if (at > 0 && !this.has(positionBytes, sizeBytes)) await this.moveTo(positionBytes);

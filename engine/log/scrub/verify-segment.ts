@@ -105,7 +105,7 @@ class SegmentScan {
   private extendedBytes = -1;
   private epochAt = -1;
   private wrongEpochCount = 0;
-  private hasOldBatches = false;
+  private hasLegacyBatches = false;
   private hasTransactions = false;
 
   constructor(
@@ -133,11 +133,11 @@ class SegmentScan {
         (window.has(position, sizeBytes)
           ? isIntactStoredBatch(window.bytes, position - window.startBytes, checksum)
           : await window.isIntact(position, checksum));
-      if (isIntact) this.take(position, sizeBytes);
+      if (isIntact) this.checkBatch(position, sizeBytes);
       position = isIntact ? position + sizeBytes : await this.nextBatchAfter(position);
     }
     if (this.endBytes === segment.sizeBytes) this.confirmPrevious(segment.nextOffset);
-    this.settleShift(segment.nextOffset);
+    this.resolveShift(segment.nextOffset);
     const isShort = segment.endsWithoutGap && this.nextOffset < segment.nextOffset;
     if (this.endBytes < segment.sizeBytes || isShort) this.addRange(segment.sizeBytes, segment.nextOffset);
     return this.result();
@@ -150,7 +150,7 @@ class SegmentScan {
     return {
       corrupt: this.corrupt.filter(({ nextOffset }) => nextOffset > logStartOffset),
       disputed: this.disputed.filter(({ baseOffset }) => isWhole && baseOffset >= logStartOffset),
-      hasCorruptIndex: isWhole && !this.hasOldBatches && (this.indexes.isCorrupt || aborted !== null),
+      hasCorruptIndex: isWhole && !this.hasLegacyBatches && (this.indexes.isCorrupt || aborted !== null),
       aborted,
       hasTransactions: this.hasTransactions,
       transactions: (isWhole && this.transactions?.history) || null,
@@ -174,7 +174,7 @@ class SegmentScan {
   }
 
   /** Accepts a batch with a correct CRC, unless its offsets are wrong. */
-  private take(position: number, sizeBytes: number): void {
+  private checkBatch(position: number, sizeBytes: number): void {
     if (!this.hasOffsetsOfSegment(position)) return;
     const { bytes, at, isOld } = this.header;
     const baseOffset = view.batchBaseOffset(bytes, at);
@@ -182,14 +182,14 @@ class SegmentScan {
     // A corrupt range must have held at least one offset.
     if (position > this.endBytes && baseOffset === this.nextOffset && !isOld) return;
     if (position === this.endBytes) this.confirmPrevious(baseOffset);
-    this.settleShift(baseOffset);
+    this.resolveShift(baseOffset);
     if (position > this.endBytes) this.addRange(position, baseOffset);
     this.lastBytes = position;
     this.lastExpectedOffset = this.nextOffset;
     this.lastGap = baseOffset - this.nextOffset;
     this.endBytes = position + sizeBytes;
     this.nextOffset = view.batchNextOffset(bytes, at);
-    if (isOld) this.hasOldBatches = true;
+    if (isOld) this.hasLegacyBatches = true;
     else this.crossCheck(position, bytes, at);
   }
 
@@ -253,7 +253,7 @@ class SegmentScan {
   }
 
   /** In a compacted log, a wrong base offset may move a batch within the gaps around it. */
-  private settleShift(followingOffset: number): void {
+  private resolveShift(followingOffset: number): void {
     if (this.shifted !== null && this.shifted.nextOffset <= followingOffset) this.addDispute(this.shifted.header);
     this.shifted = null;
   }
@@ -272,14 +272,14 @@ class SegmentScan {
     const claimedEnd = corruptBytes + this.sizeAt(corruptBytes);
     for (let candidate = corruptBytes + 1; candidate < segment.sizeBytes; candidate++) {
       if (!window.has(candidate, batchHeaderBytes)) await window.moveTo(candidate);
-      if (candidate > claimedEnd && !this.hasOldBatches) {
+      if (candidate > claimedEnd && !this.hasLegacyBatches) {
         candidate = this.nextMagic(candidate);
         if (!window.has(candidate, batchHeaderBytes)) await window.moveTo(candidate);
       }
       if (this.sizeAt(candidate) === 0 || !this.hasOffsetsOfSegment(candidate)) continue;
       if (candidate === claimedEnd) return candidate;
       // Zeros followed by a small number look like the header of an old batch.
-      if ((this.header.isOld && !this.hasOldBatches) || !(await window.isIntact(candidate, this.checksum))) continue;
+      if ((this.header.isOld && !this.hasLegacyBatches) || !(await window.isIntact(candidate, this.checksum))) continue;
       const brokenAt = await this.followLengths(candidate);
       if (brokenAt < 0) return candidate;
       candidate = brokenAt;

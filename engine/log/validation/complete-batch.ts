@@ -8,7 +8,7 @@ import { batchLimits } from '../../base/limits.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { compressBatch } from '../compress-batch.ts';
-import { rejectInflating } from './inflate-batch.ts';
+import { rejectCompressionError } from './inflate-batch.ts';
 import { validateBatch, validateInflated, validBatchStatus } from './validate-batch.ts';
 import { type PayloadCheck, type RecordError, type ValidationConfig, ValidationResult } from './validation-types.ts';
 
@@ -51,7 +51,7 @@ export async function completeBatch(
     replacement = await complete(batch, config, nowMs, checksum, compression, out, payloads);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
-    rejectInflating(error, out);
+    rejectCompressionError(error, out);
   }
   return {
     replacement,
@@ -71,7 +71,7 @@ export async function completeBatch(
 }
 
 /** Copies the result of a background job into the shard's validation result. */
-export function takeCompleted(completed: CompletedBatch, out: ValidationResult): void {
+export function applyCompleted(completed: CompletedBatch, out: ValidationResult): void {
   out.begin();
   out.status = completed.status;
   out.batchBytes = completed.batchBytes;

@@ -145,7 +145,7 @@ function appendRecord(
   let pauseMs: number | null = 0;
   if (retries !== null && !delayHeaders.isRetriedNow) {
     headers.push(numberHeader('deliveryCount', delayHeaders.earlierFailures + 1));
-    pauseMs = pauseAfter(delayHeaders.earlierFailures + 1, retries);
+    pauseMs = retryDelayAfter(delayHeaders.earlierFailures + 1, retries);
   }
   if (pauseMs !== null) {
     const dueMs = Math.ceil(Math.max(delayHeaders.dueMs, nowMs + pauseMs));
@@ -155,7 +155,7 @@ function appendRecord(
 }
 
 /** Null if the record has used up its retries and is a dead letter. */
-function pauseAfter(failures: number, { pausesMs, deadLetterTopic }: RetryRules): number | null {
+function retryDelayAfter(failures: number, { pausesMs, deadLetterTopic }: RetryRules): number | null {
   if (failures > pausesMs.length && deadLetterTopic !== '') return null;
   return pausesMs[Math.min(failures, pausesMs.length) - 1];
 }

@@ -27,7 +27,7 @@ export function validateSmallInflated(
     inflated = compression.decompressBounded(out.codec as CompressionCodec, deflated);
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;
-    if (error.reason !== 'too-large') return rejectInflating(error, out);
+    if (error.reason !== 'too-large') return rejectCompressionError(error, out);
     out.inflatedBytes = batchLimits.nativeInlineInflateBytes;
     return out.status;
   }
@@ -36,7 +36,7 @@ export function validateSmallInflated(
 }
 
 /** Rejects a batch whose records cannot be decompressed, or exceed the limit. */
-export function rejectInflating(error: CompressionError, out: ValidationResult): ValidationStatus {
+export function rejectCompressionError(error: CompressionError, out: ValidationResult): ValidationStatus {
   const isTooLarge = error.reason === 'too-large';
   return out.reject(isTooLarge ? errorCode.MESSAGE_TOO_LARGE : errorCode.INVALID_RECORD, error.message);
 }

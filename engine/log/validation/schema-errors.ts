@@ -34,8 +34,8 @@ export function findSchemaErrors(
     out.unknownSchema = 'all';
     return true;
   }
-  const keys = check.ofKeys ? new Part(ids, topicPartition, 'key') : null;
-  const values = check.ofValues ? new Part(ids, topicPartition, 'value') : null;
+  const keys = check.ofKeys ? new SchemaIdCheck(ids, topicPartition, 'key') : null;
+  const values = check.ofValues ? new SchemaIdCheck(ids, topicPartition, 'value') : null;
   const errors: RecordError[] = [];
   const cursor = new RecordCursor();
   cursor.openRecords(header, headerAt, records, start, end);
@@ -51,7 +51,7 @@ export function findSchemaErrors(
 }
 
 /** The keys or the values of a batch. */
-class Part {
+class SchemaIdCheck {
   /** Whether a record had no schema ID, which registering a schema cannot fix. */
   lacksId = false;
   private readonly ids: SchemaIds;
@@ -78,7 +78,7 @@ class Part {
         ? `its ${part} does not begin with the id of a schema of subject ${subject}`
         : `its header ${schemaHeaders[part]} has neither the id nor the GUID of a schema of subject ${subject}`;
     }
-    if (reference.isOf(this.lastFound, cursor.bytes)) return null;
+    if (reference.refersTo(this.lastFound, cursor.bytes)) return null;
     const schema = reference.nameIn(cursor.bytes);
     if (!this.ids.has(subject, schema)) return unknownSchema(subject, schema, part);
     this.lastFound = schema;

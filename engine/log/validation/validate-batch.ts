@@ -88,20 +88,20 @@ function largestRecordBytes(records: Uint8Array, count: number): number {
 
 /** Checks the framing of a partition's records, and sets `batchBytes`. Returns true if it rejected the batch. */
 function checkFrame(bytes: Uint8Array, at: number, length: number, out: ValidationResult): boolean {
-  if (length < logOverheadBytes) return refuse(out, INVALID_RECORD, 'no batch');
+  if (length < logOverheadBytes) return reject(out, INVALID_RECORD, 'no batch');
   const claimed = view.batchLength(bytes, at);
   if (claimed < minBatchLength) {
-    return refuse(out, CORRUPT_MESSAGE, 'batch length', `a batch of ${claimed} bytes is below the minimum batch size`);
+    return reject(out, CORRUPT_MESSAGE, 'batch length', `a batch of ${claimed} bytes is below the minimum batch size`);
   }
-  if (length <= batchLayout.magic) return refuse(out, INVALID_RECORD, 'no batch');
+  if (length <= batchLayout.magic) return reject(out, INVALID_RECORD, 'no batch');
   const magic = view.batchMagic(bytes, at);
   if (magic < 0 || magic > view.magicV2) {
-    return refuse(out, CORRUPT_MESSAGE, 'magic', `unknown record format with magic ${magic}`);
+    return reject(out, CORRUPT_MESSAGE, 'magic', `unknown record format with magic ${magic}`);
   }
   const size = claimed + logOverheadBytes;
-  if (size > length) return refuse(out, INVALID_RECORD, 'truncated batch');
-  if (magic !== view.magicV2) return refuse(out, INVALID_RECORD, 'magic');
-  if (size < batchHeaderBytes) return refuse(out, CORRUPT_MESSAGE, 'batch smaller than its header');
+  if (size > length) return reject(out, INVALID_RECORD, 'truncated batch');
+  if (magic !== view.magicV2) return reject(out, INVALID_RECORD, 'magic');
+  if (size < batchHeaderBytes) return reject(out, CORRUPT_MESSAGE, 'batch smaller than its header');
   out.batchBytes = size;
   return size < length && checkTail(bytes, at + size, length - size, out);
 }
@@ -110,11 +110,11 @@ function checkFrame(bytes: Uint8Array, at: number, length: number, out: Validati
 function checkTail(bytes: Uint8Array, at: number, length: number, out: ValidationResult): boolean {
   if (length < logOverheadBytes) return false;
   const claimed = view.batchLength(bytes, at);
-  if (claimed < minBatchLength) return refuse(out, CORRUPT_MESSAGE, 'length of a second batch');
+  if (claimed < minBatchLength) return reject(out, CORRUPT_MESSAGE, 'length of a second batch');
   if (length <= batchLayout.magic) return false;
   const magic = view.batchMagic(bytes, at);
-  if (magic < 0 || magic > view.magicV2) return refuse(out, CORRUPT_MESSAGE, 'magic of a second batch');
-  return claimed + logOverheadBytes <= length && refuse(out, INVALID_RECORD, 'more than one batch');
+  if (magic < 0 || magic > view.magicV2) return reject(out, CORRUPT_MESSAGE, 'magic of a second batch');
+  return claimed + logOverheadBytes <= length && reject(out, INVALID_RECORD, 'more than one batch');
 }
 
 /** Checks header and checksum of a complete batch. Returns true if it rejected the batch. */
@@ -125,27 +125,27 @@ function checkHeader(
   checksum: Checksum,
   out: ValidationResult,
 ): boolean {
-  if (view.batchBaseOffset(bytes, at) !== 0) return refuse(out, INVALID_RECORD, 'base offset');
-  if (out.batchBytes > config.maxMessageBytes) return refuse(out, MESSAGE_TOO_LARGE, 'max.message.bytes');
+  if (view.batchBaseOffset(bytes, at) !== 0) return reject(out, INVALID_RECORD, 'base offset');
+  if (out.batchBytes > config.maxMessageBytes) return reject(out, MESSAGE_TOO_LARGE, 'max.message.bytes');
   if (view.computeBatchCrc(bytes, at, checksum) !== view.batchCrc(bytes, at))
-    return refuse(out, CORRUPT_MESSAGE, 'crc');
+    return reject(out, CORRUPT_MESSAGE, 'crc');
   const count = view.batchRecordCount(bytes, at);
   const lastOffsetDelta = view.batchLastOffsetDelta(bytes, at);
-  if (count <= 0) return refuse(out, INVALID_RECORD, 'record count');
-  if (lastOffsetDelta !== count - 1) return refuse(out, INVALID_RECORD, 'last offset delta');
+  if (count <= 0) return reject(out, INVALID_RECORD, 'record count');
+  if (lastOffsetDelta !== count - 1) return reject(out, INVALID_RECORD, 'last offset delta');
   out.recordCount = count;
   const attributes = view.batchAttributesOf(bytes, at);
-  if ((attributes & refusedAttributes) !== 0) return refuse(out, INVALID_RECORD, 'an attribute that only brokers set');
+  if ((attributes & refusedAttributes) !== 0) return reject(out, INVALID_RECORD, 'an attribute that only brokers set');
   out.codec = attributes & batchAttributes.codecMask;
-  if (out.codec > compressionCodec.zstd) return refuse(out, INVALID_RECORD, 'codec');
+  if (out.codec > compressionCodec.zstd) return reject(out, INVALID_RECORD, 'codec');
   if (view.batchHasProducerId(bytes, at) && view.batchBaseSequence(bytes, at) < 0) {
-    return refuse(out, INVALID_RECORD, 'producer id without sequence');
+    return reject(out, INVALID_RECORD, 'producer id without sequence');
   }
-  if (!isSafeInt64(bytes, at + batchLayout.baseTimestamp)) return refuse(out, INVALID_TIMESTAMP, 'base timestamp');
+  if (!isSafeInt64(bytes, at + batchLayout.baseTimestamp)) return reject(out, INVALID_TIMESTAMP, 'base timestamp');
   return (
     keepsCodec(config, out.codec) &&
     out.batchBytes > config.segmentBytes &&
-    refuse(out, RECORD_LIST_TOO_LARGE, 'segment.bytes')
+    reject(out, RECORD_LIST_TOO_LARGE, 'segment.bytes')
   );
 }
 
@@ -203,7 +203,7 @@ function isSafeRange(base: number, minDelta: number, maxDelta: number): boolean 
   return Number.isSafeInteger(base + minDelta) && Number.isSafeInteger(base + maxDelta);
 }
 
-function refuse(out: ValidationResult, errorCode: number, reason: string, errorMessage: string | null = null): true {
+function reject(out: ValidationResult, errorCode: number, reason: string, errorMessage: string | null = null): true {
   out.reject(errorCode, reason, errorMessage);
   return true;
 }

@@ -39,7 +39,7 @@ export function* isAnyDirectoryGone(
   for (let row = 0; row < partitions.rowCount; row++) {
     yield;
     if (!partitions.isLive(row)) continue;
-    const { replicas, directories } = partitions.placeRefs(row);
+    const { replicas, directories } = partitions.assignmentRefs(row);
     if (seen.get(directories) === replicas) continue;
     seen.set(directories, replicas);
     if (isDirectoryGone(partitions, row, node, ids)) return true;

@@ -23,7 +23,7 @@ export class PartitionTable {
   protected readonly table: SharedTable;
   protected readonly heads: Int32Array;
   protected readonly bytes: SharedBytes;
-  private readonly moment = new Int32Array(rowWords);
+  private readonly rowSnapshot = new Int32Array(rowWords);
 
   constructor(table: TableDescription, heads: SharedArrayBuffer, bytes: SharedBytes) {
     this.table = new SharedTable(table);
@@ -78,7 +78,7 @@ export class PartitionTable {
 
   /** Like `read`, into a scratch buffer that is valid until the next call. */
   wordsOf(row: PartitionRow): Int32Array {
-    return this.read(row, this.moment);
+    return this.read(row, this.rowSnapshot);
   }
 
   leaderAndIsrOf(row: PartitionRow): PartitionLeaderAndIsr {
@@ -151,7 +151,7 @@ export class PartitionTable {
   }
 
   /** Rows with the same two refs have the same replicas in the same directories. */
-  placeRefs(row: PartitionRow): { readonly replicas: number; readonly directories: number } {
+  assignmentRefs(row: PartitionRow): { readonly replicas: number; readonly directories: number } {
     return {
       replicas: this.table.readInt32(row, partitionColumn.replicas),
       directories: this.table.readInt32(row, partitionColumn.directories),

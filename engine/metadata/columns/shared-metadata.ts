@@ -5,11 +5,11 @@ import { type BytesDescription, SharedBytes, SharedBytesWriter } from '../../rin
 import type { TableDescription } from '../../ring/shared-columns.ts';
 import type { PartitionState } from '../image/partition-state.ts';
 import { rowWords, runtimeRowWords } from './layout.ts';
-import { MetadataNeeds } from './metadata-needs.ts';
 import { appendRun, forEachRow } from './partition-rows.ts';
 import { PartitionRuntime, PartitionRuntimeRows } from './partition-runtime.ts';
 import { PartitionTable } from './partition-table.ts';
 import { PartitionTableWriter } from './partition-writer.ts';
+import { RequiredCapacity } from './required-capacity.ts';
 import { ShardPlacement } from './shard-placement.ts';
 import { createHeads, TopicDirectory } from './topic-directory.ts';
 import { TopicDirectoryWriter, type TopicRowState } from './topic-writer.ts';
@@ -93,7 +93,7 @@ export class SharedMetadataWriter {
     this.runtimeRows = new PartitionRuntimeRows({ ...table, rowWords: runtimeRowWords }, note('runtime'));
     this.placementBuffer = ShardPlacement.allocate(homeShards);
     this.placement = new ShardPlacement(this.placementBuffer, this.topics, this.partitions);
-    this.reserve(new MetadataNeeds());
+    this.reserve(new RequiredCapacity());
   }
 
   /** Describes all existing segments for a new thread. */
@@ -112,7 +112,7 @@ export class SharedMetadataWriter {
   /**
    * Reserves the memory for an image. Every shard must acknowledge the returned segments before the image is written.
    */
-  reserve(needs: MetadataNeeds): readonly SegmentMessage[] {
+  reserve(needs: RequiredCapacity): readonly SegmentMessage[] {
     this.reserving = true;
     this.topics.reserve(needs.topics);
     this.runtimeRows.reserve(this.partitions.reserve(needs.partitions));

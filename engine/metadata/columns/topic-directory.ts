@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { TopicId, TopicRow } from '../../base/brands.ts';
-import { decodeRepeated } from '../../protocol/utf8.ts';
+import { decodeInterned } from '../../protocol/utf8.ts';
 import type { SharedBytes } from '../../ring/shared-bytes.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { headWord, topicColumn, topicFlag } from './layout.ts';
@@ -94,7 +94,7 @@ export class TopicDirectory {
 
   nameOf(row: TopicRow): string {
     const name = this.bytes.view(this.table.readInt32(row, topicColumn.name));
-    return decodeRepeated(name, 0, name.length);
+    return decodeInterned(name, 0, name.length);
   }
 
   nameHashOf(row: TopicRow): number {

@@ -21,7 +21,7 @@ export function checkBrokerConfig(config: BrokerConfig): void {
   checkRoles(config);
   if (config.isBroker) checkBrokerListeners(config);
   const advertised = [...config.advertisedBrokerListeners, ...config.advertisedControllerListeners];
-  must(
+  requireThat(
     !advertisedAsGiven(config, advertised).some((endpoint) => endpoint.host === '0.0.0.0'),
     'advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.',
   );
@@ -53,7 +53,7 @@ function checkGateway({ gatewayListeners, brokerListeners, values }: BrokerConfi
 /** Throws ConfigError. */
 function checkEditors(text: string): void {
   const unknown = text.split(';').find((each) => !/^\s*((User|Group):.+)?$/.test(each));
-  must(
+  requireThat(
     unknown === undefined,
     `millrace.http.editors: expected User:NAME or Group:NAME, separated by semicolons, but got ${unknown}`,
   );
@@ -65,11 +65,11 @@ function checkEditors(text: string): void {
  */
 function checkOpenId(values: ConfigValues, listeners: BrokerConfig['brokerListeners']): void {
   if (values.text('millrace.http.openid.issuer') === '') return;
-  must(
+  requireThat(
     values.text('millrace.http.openid.client.id') !== '',
     "millrace.http.openid.issuer needs millrace.http.openid.client.id, the gateway's client id at the provider",
   );
-  must(
+  requireThat(
     listeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL')),
     'millrace.http.openid.issuer needs a listener where clients authenticate with SASL and OAUTHBEARER, because brokers check the tokens',
   );
@@ -86,21 +86,21 @@ function checkListenerValues(originals: BrokerConfig['originals']): void {
 /** Checks of single values and pairs that also hold for dynamic changes. Throws ConfigError. */
 function checkLogValues(values: ConfigValues): void {
   const rollMs = values.numberOrNull('log.roll.ms') ?? values.number('log.roll.hours') * 3_600_000;
-  must(rollMs >= 1, 'log.roll.ms must be greater than or equal to 1');
+  requireThat(rollMs >= 1, 'log.roll.ms must be greater than or equal to 1');
   const jitterMs = values.numberOrNull('log.roll.jitter.ms') ?? values.number('log.roll.jitter.hours') * 3_600_000;
-  must(jitterMs >= 0, 'log.roll.jitter.ms must be greater than or equal to 0');
-  must(logRetentionMs(values) !== 0, 'log.retention.ms must be unlimited (-1) or, greater than or equal to 1');
-  must(
+  requireThat(jitterMs >= 0, 'log.roll.jitter.ms must be greater than or equal to 0');
+  requireThat(logRetentionMs(values) !== 0, 'log.retention.ms must be unlimited (-1) or, greater than or equal to 1');
+  requireThat(
     Math.floor(values.number('log.cleaner.dedupe.buffer.size') / Math.max(values.number('log.cleaner.threads'), 1)) >
       1024 * 1024,
     'log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.',
   );
   const waitMs = values.number('replica.fetch.wait.max.ms');
-  must(
+  requireThat(
     waitMs <= values.number('replica.socket.timeout.ms'),
     'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts',
   );
-  must(
+  requireThat(
     waitMs <= values.number('replica.lag.time.max.ms'),
     'replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent changes in ISR',
   );
@@ -126,38 +126,38 @@ function checkRoles(config: BrokerConfig): void {
     return;
   }
   if (!config.isBroker) {
-    must(
+    requireThat(
       config.brokerListeners.length === 0,
       'The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller',
     );
   }
   const voterIds = config.voters.map((voter) => voter.nodeId);
-  must(
+  requireThat(
     voterIds.length === 0 || voterIds.includes(config.nodeId),
     `If process.roles contains the 'controller' role, the node id ${config.nodeId} must be included in the set of voters controller.quorum.voters=${voterSet(config)}`,
   );
-  must(
+  requireThat(
     config.advertisedControllerListeners.length > 0,
     "controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
   );
   const names = config.listeners.map((endpoint) => endpoint.listener);
-  must(
+  requireThat(
     config.controllerListenerNames.every((name) => names.includes(name)),
     "controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role",
   );
 }
 
 function checkBrokerOnly(config: BrokerConfig): void {
-  must(
+  requireThat(
     !config.voters.some((voter) => voter.nodeId === config.nodeId),
     `If process.roles contains just the 'broker' role, the node id ${config.nodeId} must not be included in the set of voters controller.quorum.voters=${voterSet(config)}`,
   );
-  must(
+  requireThat(
     config.controllerListeners.length === 0,
     "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role",
   );
   const unmapped = config.controllerListenerNames.find((name) => !config.protocolMap.has(name));
-  must(
+  requireThat(
     unmapped === undefined,
     `Controller listener with name ${unmapped} defined in controller.listener.names not found in listener.security.protocol.map  (an explicit security mapping for each controller listener is required if listener.security.protocol.map is non-empty, or if there are security protocols other than PLAINTEXT in use)`,
   );
@@ -166,15 +166,15 @@ function checkBrokerOnly(config: BrokerConfig): void {
 function checkBrokerListeners(config: BrokerConfig): void {
   const advertised = config.advertisedBrokerListeners.map((endpoint) => endpoint.listener);
   const names = config.listeners.map((endpoint) => endpoint.listener);
-  must(
+  requireThat(
     advertised.length > 0,
     'There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?',
   );
-  must(
+  requireThat(
     advertised.includes(config.interBrokerListenerName),
     `inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are ${advertised.join(',')}`,
   );
-  must(
+  requireThat(
     advertised.every((name) => names.includes(name)),
     `advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found ${advertised.join(',')}. The valid options based on the current configuration are ${names.join(',')}`,
   );
@@ -193,7 +193,7 @@ function checkEarlyListeners(config: BrokerConfig): void {
 function checkSuperUsers({ values }: BrokerConfig): void {
   for (const user of values.text('super.users').split(';')) {
     const name = user.trim();
-    must(
+    requireThat(
       name === '' || name.includes(':'),
       `super.users: expected a string in format principalType:principalName but got ${name}`,
     );
@@ -202,12 +202,12 @@ function checkSuperUsers({ values }: BrokerConfig): void {
 
 function checkDirectories(config: BrokerConfig): void {
   const cordoned = config.values.list('cordoned.log.dirs');
-  must(
+  requireThat(
     cordoned.length < 2 || !cordoned.includes('*'),
     'When cordoned.log.dirs is set to *, it must not contain other values',
   );
   const missing = cordoned.filter((directory) => directory !== '*' && !config.logDirs.includes(directory));
-  must(
+  requireThat(
     missing.length === 0,
     `All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : ${missing.join(', ')}`,
   );
@@ -216,23 +216,23 @@ function checkDirectories(config: BrokerConfig): void {
 function checkLimits(config: BrokerConfig): void {
   const { values } = config;
   const queuedBytes = values.number('queued.max.request.bytes');
-  must(
+  requireThat(
     queuedBytes <= 0 || queuedBytes >= values.number('socket.request.max.bytes'),
     'queued.max.request.bytes must be larger or equal to socket.request.max.bytes',
   );
-  must(
+  requireThat(
     values.number('max.connections.per.ip') !== 0 || config.maxConnectionsPerIpOverrides.size > 0,
     'max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.',
   );
   const idleMs = values.number('connections.max.idle.ms');
   const delayMs = values.number('connection.failed.authentication.delay.ms');
-  must(
+  requireThat(
     idleMs < 0 || delayMs < idleMs,
     `connection.failed.authentication.delay.ms=${delayMs} should always be less than connections.max.idle.ms=${idleMs} to prevent failed authentication responses from timing out`,
   );
   for (const name of ['offsets.topic.compression.codec', 'share.coordinator.state.topic.compression.codec']) {
     const codec = values.number(name);
-    must(codec >= 0 && codec <= 4, `Unknown compression type id: ${codec}`);
+    requireThat(codec >= 0 && codec <= 4, `Unknown compression type id: ${codec}`);
   }
 }
 
@@ -245,6 +245,6 @@ function voterSet(config: BrokerConfig): string {
   return `Set(${config.voters.map((voter) => voter.nodeId).join(', ')})`;
 }
 
-function must(condition: boolean, message: string): void {
+function requireThat(condition: boolean, message: string): void {
   if (!condition) throw new ConfigError(message);
 }

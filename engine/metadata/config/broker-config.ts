@@ -1,5 +1,5 @@
 /** The parsed and validated server.properties, with the same derived values as in Kafka. */
-import { isLoopback, plainAddress } from '../../base/host-address.ts';
+import { isLoopback, normalizeAddress } from '../../base/host-address.ts';
 import { didYouMean } from '../../base/similar-word.ts';
 import { checkBrokerConfig } from './broker-config-checks.ts';
 import { brokerKeys, nodeKeys } from './definitions.ts';
@@ -13,7 +13,7 @@ import {
   parseEndpoints,
 } from './listeners.ts';
 import { splitPairs } from './pairs.ts';
-import { refuseVariables } from './providers.ts';
+import { rejectVariables } from './providers.ts';
 import { listenerOverride } from './synonyms.ts';
 import { ConfigError } from './types.ts';
 import { type ConfigValues, parseValues } from './values.ts';
@@ -61,7 +61,7 @@ export interface BrokerConfig {
 
 /** Parses and validates the properties. Throws ConfigError with a one-sentence message that names the key. */
 export function parseBrokerConfig(properties: ReadonlyMap<string, string>): BrokerConfig {
-  refuseVariables(properties);
+  rejectVariables(properties);
   refuseZooKeeperMode(properties);
   const originals = withNodeIdSynonym(properties);
   const values = parseValues(nodeKeys, originals);
@@ -269,7 +269,7 @@ export function parseConnectionOverrides(text: string): Map<string, number> {
       const why = `${pair} is not a host:count pair`;
       throw new ConfigError(`Error parsing configuration property 'max.connections.per.ip.overrides': ${why}`);
     }
-    overrides.set(plainAddress(pair.slice(0, at).trim()), Number(count));
+    overrides.set(normalizeAddress(pair.slice(0, at).trim()), Number(count));
   }
   const invalid = [...overrides.keys()].filter((host) => !/^[0-9a-zA-Z\-%._:]*$/.test(host));
   if (invalid.length > 0) {

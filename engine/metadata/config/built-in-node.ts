@@ -28,7 +28,7 @@ function withOverrides(overrides: ReadonlyMap<string, string>): Map<string, stri
   const properties = builtInProperties();
   const listeners = overrides.get('listeners');
   if (listeners !== undefined) {
-    const advertised = listeners.split(',').map(reachable);
+    const advertised = listeners.split(',').map(advertisedEntry);
     properties.set('advertised.listeners', advertised.join(','));
     const controller = (overrides.get('controller.listener.names') ?? 'CONTROLLER').split(',')[0]!.trim();
     const own = advertised.find((entry) => listenerName(entry) === controller.toUpperCase());
@@ -40,7 +40,7 @@ function withOverrides(overrides: ReadonlyMap<string, string>): Map<string, stri
 }
 
 /** A listener with an empty or wildcard host is advertised to this machine only. */
-function reachable(entry: string): string {
+function advertisedEntry(entry: string): string {
   const match = form.exec(entry);
   if (match === null) return entry;
   const [, name, host, port] = match;

@@ -1,5 +1,5 @@
 /** Range checks for group configs: among the broker's keys, and of a group's overrides against the broker's limits. */
-import { patternFault } from '../../base/java-pattern/java-pattern.ts';
+import { patternError } from '../../base/java-pattern/java-pattern.ts';
 import { clientMetricsKeys, groupKeys } from './definitions.ts';
 import { groupSynonym } from './synonyms.ts';
 import { ConfigError } from './types.ts';
@@ -196,5 +196,5 @@ export interface ConfigProblem {
 /** Whether the text is `key=pattern`, with a known key and a valid Java regular expression. */
 function isMatch(text: string): boolean {
   const parts = text.split('=');
-  return parts.length === 2 && matchable.includes(parts[0].trim()) && patternFault(parts[1].trim()) === null;
+  return parts.length === 2 && matchable.includes(parts[0].trim()) && patternError(parts[1].trim()) === null;
 }

@@ -33,7 +33,7 @@ export function replaceVariables(
  * Rejects variables that were not resolved when the file was read. Resolving them later would let any client that may
  * alter configs read this machine's files. Throws ConfigError.
  */
-export function refuseVariables(texts: ReadonlyMap<string, string>): void {
+export function rejectVariables(texts: ReadonlyMap<string, string>): void {
   if (!texts.has('config.providers')) return;
   replaceVariables(texts, ({ provider }, name) => {
     throw new ConfigError(

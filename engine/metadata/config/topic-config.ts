@@ -42,13 +42,13 @@ export function topicValues(overrides: ReadonlyMap<string, string>, broker: Conf
   const values = new Map<string, ConfigValue>();
   for (const key of topicKeys.values()) {
     const own = overrides.get(key.name);
-    const value = own === undefined ? undefined : acceptable(() => parseValue(key, own));
+    const value = own === undefined ? undefined : tryParse(() => parseValue(key, own));
     values.set(key.name, value === undefined ? topicDefault(key.name, broker) : value);
   }
   return new ConfigValues(values);
 }
 
-function acceptable(parse: () => ConfigValue): ConfigValue | undefined {
+function tryParse(parse: () => ConfigValue): ConfigValue | undefined {
   try {
     return parse();
   } catch (error) {

@@ -16,7 +16,7 @@ interface ConfigChange {
  * One resource's configs, with copy-on-write. A reader of `values` may keep the result, because the first change after
  * a read makes a copy.
  */
-class Draft implements ResourceConfigs {
+class MutableConfigs implements ResourceConfigs {
   readonly type: number;
   readonly name: string;
   /** The number of uncommitted changes. */
@@ -52,9 +52,9 @@ class Draft implements ResourceConfigs {
 export class ConfigStore implements OverlayStore {
   readonly #log: WriteLog;
   readonly #changed: (key: string, resource: ResourceConfigs) => void;
-  readonly #committed = new Map<string, Draft>();
+  readonly #committed = new Map<string, MutableConfigs>();
   /** Resources with uncommitted changes. An empty draft means that all configs are being deleted. */
-  readonly #overlay = new Map<string, Draft>();
+  readonly #overlay = new Map<string, MutableConfigs>();
 
   constructor(log: WriteLog, changed: (key: string, resource: ResourceConfigs) => void) {
     this.#log = log;
@@ -92,7 +92,8 @@ export class ConfigStore implements OverlayStore {
     const { type, name } = change;
     const key = resourceKey(type, name);
     let draft = this.#overlay.get(key);
-    if (draft === undefined) this.#overlay.set(key, (draft = new Draft(type, name, this.#committed.get(key)?.values)));
+    if (draft === undefined)
+      this.#overlay.set(key, (draft = new MutableConfigs(type, name, this.#committed.get(key)?.values)));
     draft.pendingCount += 1;
     draft.apply(change);
   }
@@ -102,7 +103,7 @@ export class ConfigStore implements OverlayStore {
     const key = resourceKey(type, name);
     const known = this.#committed.get(key);
     if (known === undefined && change.value === null) return;
-    const draft = known ?? new Draft(type, name);
+    const draft = known ?? new MutableConfigs(type, name);
     draft.apply(change);
     if (draft.size === 0) this.#committed.delete(key);
     else this.#committed.set(key, draft);

@@ -23,7 +23,7 @@ export function snapshotRecords(state: ImageState): Iterator<MetadataRecord> {
     retained: [...state.retained.committed.values()],
   };
   state.partitions.freeze();
-  const records = draw(captured);
+  const records = generateRecords(captured);
   let open = true;
   const close = (): void => {
     if (open) state.partitions.thaw();
@@ -71,7 +71,7 @@ function featureOrder(a: string, b: string): number {
   return a < b ? -1 : 1;
 }
 
-function* draw(captured: Captured): Generator<MetadataRecord, undefined> {
+function* generateRecords(captured: Captured): Generator<MetadataRecord, undefined> {
   const metadataVersion = captured.features.find(([name]) => name === metadataVersionFeature)?.[1] ?? 0;
   for (const [name, featureLevel] of captured.features) {
     yield { apiKey: recordKey.featureLevel, version: 0, message: { name, featureLevel } };

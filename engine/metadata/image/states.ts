@@ -104,6 +104,6 @@ export const noRetention: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Whether brokers create the topic and keep their own state in it. */
-export function isBrokersTopic(name: string): boolean {
+export function isSystemTopic(name: string): boolean {
   return name === mirrorStateTopic || internalTopics.has(name) || name === remoteMetadataTopic;
 }

@@ -100,7 +100,7 @@ export class BatchBuilder {
    * Appends a copy of the last record, with `value` as the int32 at `position` of the record's value. False: its offset
    * needs more bytes than that of the last record, so it must be appended normally.
    */
-  appendAgain(position: number, value: number): boolean {
+  appendCopyOfLast(position: number, value: number): boolean {
     const offsetDelta = this.#lastOffsetDelta + 1;
     if (this.#count === 0 || varintSize(offsetDelta) !== varintSize(this.#lastOffsetDelta)) return false;
     const length = this.#end - this.#recordAt;

@@ -1,5 +1,5 @@
 import { batchBaseOffset, batchPartitionLeaderEpoch, batchSizeBytes } from './batch-view.ts';
-import { hasBatchHeader, isOldBatch, storedLastOffset } from './old-batches.ts';
+import { hasBatchHeader, isLegacyBatch, storedLastOffset } from './old-batches.ts';
 
 /**
  * Whether the next batch's header, if it is in `bytes`, shows that the batch at `at` has a corrupt base offset or
@@ -9,9 +9,9 @@ import { hasBatchHeader, isOldBatch, storedLastOffset } from './old-batches.ts';
 export function isContradicted(bytes: Uint8Array, at: number, expectedOffset: number, previousEpoch: number): boolean {
   const epoch = batchPartitionLeaderEpoch(bytes, at);
   const followsGap = batchBaseOffset(bytes, at) > expectedOffset;
-  if ((!followsGap && epoch === previousEpoch) || isOldBatch(bytes, at)) return false;
+  if ((!followsGap && epoch === previousEpoch) || isLegacyBatch(bytes, at)) return false;
   const next = at + batchSizeBytes(bytes, at);
-  if (!hasBatchHeader(bytes, next, bytes.length) || isOldBatch(bytes, next)) return false;
+  if (!hasBatchHeader(bytes, next, bytes.length) || isLegacyBatch(bytes, next)) return false;
   if (followsGap && batchBaseOffset(bytes, next) <= storedLastOffset(bytes, at)) return true;
   return isEpochOutlier(previousEpoch, epoch, batchPartitionLeaderEpoch(bytes, next));
 }

@@ -7,7 +7,7 @@ import { deadLetterHeader } from '../dead-letter-headers.ts';
 import { delayHeader } from '../delay-headers.ts';
 import type { RecordHeader } from './batch-builder.ts';
 import { batchAttributesOf, batchCodec } from './batch-view.ts';
-import { isOldBatch } from './old-batches.ts';
+import { isLegacyBatch } from './old-batches.ts';
 import { RecordCursor } from './record-cursor.ts';
 
 /** The attributes of a record in a batch that `hides`. Consumers get only plain records. */
@@ -39,7 +39,7 @@ const lastHeaders = [
 const probe = new RecordCursor();
 
 export function hasDelayBits(bytes: Uint8Array, at: number): boolean {
-  return (batchAttributesOf(bytes, at) & delayMarks) !== 0 && !isOldBatch(bytes, at);
+  return (batchAttributesOf(bytes, at) & delayMarks) !== 0 && !isLegacyBatch(bytes, at);
 }
 
 /**

@@ -17,18 +17,18 @@ export const oldBatchLayout = { crc: 12, magic: 16, attributes: 17, timestamp: 1
 const oldBatchBytes = [26, 34] as const;
 
 /** Whether the batch has magic 0 or 1. At least 17 bytes must be present. */
-export function isOldBatch(bytes: Uint8Array, at: number): boolean {
+export function isLegacyBatch(bytes: Uint8Array, at: number): boolean {
   return bytes[at + batchLayout.magic] < magicV2;
 }
 
 /** The position of a legacy batch's key, after its attributes and timestamp. */
-export function oldKeyAt(bytes: Uint8Array, at: number): number {
+export function legacyKeyAt(bytes: Uint8Array, at: number): number {
   return at + oldBatchBytes[bytes[at + batchLayout.magic]] - 8;
 }
 
 /** The minimum size of a batch in this format. */
 export function minBatchBytes(bytes: Uint8Array, at: number): number {
-  return isOldBatch(bytes, at) ? oldBatchBytes[bytes[at + batchLayout.magic]] : batchHeaderBytes;
+  return isLegacyBatch(bytes, at) ? oldBatchBytes[bytes[at + batchLayout.magic]] : batchHeaderBytes;
 }
 
 /** Whether the header of the batch at `at` lies before `end`. */
@@ -39,12 +39,12 @@ export function hasBatchHeader(bytes: Uint8Array, at: number, end: number): bool
 
 /** The last offset of a batch of any format. */
 export function storedLastOffset(bytes: Uint8Array, at: number): number {
-  return isOldBatch(bytes, at) ? batchBaseOffset(bytes, at) : batchLastOffset(bytes, at);
+  return isLegacyBatch(bytes, at) ? batchBaseOffset(bytes, at) : batchLastOffset(bytes, at);
 }
 
 /** The stored checksum of a batch in any format. */
 export function storedCrc(bytes: Uint8Array, at: number): number {
-  return isOldBatch(bytes, at) ? readUint32(bytes, at + oldBatchLayout.crc) : batchCrc(bytes, at);
+  return isLegacyBatch(bytes, at) ? readUint32(bytes, at + oldBatchLayout.crc) : batchCrc(bytes, at);
 }
 
 /** How many bytes of a batch its checksum leaves out. */
@@ -68,7 +68,7 @@ export function storedSum(
 export function isIntactStoredBatch(bytes: Uint8Array, at: number, checksum: Checksum): boolean {
   const size = batchSizeBytes(bytes, at);
   if (size < minBatchBytes(bytes, at)) return false;
-  const isOld = isOldBatch(bytes, at);
+  const isOld = isLegacyBatch(bytes, at);
   return storedSum(checksum, isOld, bytes, 0, at + uncheckedBytes(isOld), at + size) === storedCrc(bytes, at);
 }
 
@@ -80,14 +80,14 @@ export class StoredHeader {
   bytes: Uint8Array = new Uint8Array(0);
   at = 0;
   isOld = false;
-  #made: Uint8Array | null = null;
+  #synthesized: Uint8Array | null = null;
 
   /**
    * `fromOffset` is a lower bound on the batch's offsets, which serves as the base offset of a compressed legacy batch.
    */
   open(bytes: Uint8Array, at: number, fromOffset: number): this {
-    this.isOld = isOldBatch(bytes, at);
-    if (this.isOld) this.#make(bytes, at, fromOffset);
+    this.isOld = isLegacyBatch(bytes, at);
+    if (this.isOld) this.#synthesize(bytes, at, fromOffset);
     else {
       this.bytes = bytes;
       this.at = at;
@@ -95,9 +95,9 @@ export class StoredHeader {
     return this;
   }
 
-  #make(bytes: Uint8Array, at: number, fromOffset: number): void {
-    this.#made ??= emptyHeader();
-    const made = this.#made;
+  #synthesize(bytes: Uint8Array, at: number, fromOffset: number): void {
+    this.#synthesized ??= emptyHeader();
+    const made = this.#synthesized;
     const attributes = bytes[at + oldBatchLayout.attributes];
     const hasTimestamp = bytes[at + batchLayout.magic] > 0;
     const isCompressed = (attributes & batchAttributes.codecMask) !== 0;

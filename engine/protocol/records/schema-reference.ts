@@ -65,7 +65,7 @@ export class SchemaReference {
   }
 
   /** Whether the reference that was read names this schema. */
-  isOf(schema: SchemaName | null, bytes: Uint8Array): boolean {
+  refersTo(schema: SchemaName | null, bytes: Uint8Array): boolean {
     if (this.guidAt < 0) return schema === this.id;
     return schema !== null && typeof schema !== 'number' && startsAt(bytes, this.guidAt, schema);
   }

@@ -1,4 +1,4 @@
-import type { RefusedRecord } from '../../base/produce-entry.ts';
+import type { RejectedRecord } from '../../base/produce-entry.ts';
 import type { Writer } from '../writer.ts';
 
 const flexibleFrom = 9;
@@ -53,7 +53,7 @@ export class ProduceResponseWriter {
     baseOffset: number,
     logAppendTimeMs: number,
     logStartOffset: number,
-    recordErrors: readonly RefusedRecord[],
+    recordErrors: readonly RejectedRecord[],
     errorMessage: string | null,
     leaderId: number,
     leaderEpoch: number,
@@ -92,7 +92,7 @@ export class ProduceResponseWriter {
     writer.uvarint(0);
   }
 
-  #recordError(error: RefusedRecord): void {
+  #recordError(error: RejectedRecord): void {
     const writer = this.#writer;
     writer.int32(error.batchIndex);
     writer.nullableString(error.message, this.#compact);

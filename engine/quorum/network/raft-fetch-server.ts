@@ -11,7 +11,13 @@ import type { FetchResponse as RaftFetchResponse, RaftResponse } from '../../raf
 import { metadataTopicName } from '../partition-raft-log.ts';
 import { onlyPartition } from './metadata-partition.ts';
 import { raftErrorCode } from './raft-errors.ts';
-import { type AskedBy, isOtherCluster, nodesSince, type RaftServices, type Responds } from './raft-server.ts';
+import {
+  isOtherCluster,
+  nodesSince,
+  type RaftServices,
+  type RequestOrigin,
+  type RespondToRaftRequest,
+} from './raft-server.ts';
 
 /** From this version on, topics are identified by ID instead of by name. */
 const topicIdsSince = 13;
@@ -21,8 +27,8 @@ const replicaStateSince = 15;
 export function serveFetch(
   services: RaftServices,
   request: FetchRequest,
-  by: AskedBy,
-  respond: Responds<FetchResponse>,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<FetchResponse>,
 ) {
   const { topics, maxWaitMs, maxBytes } = request;
   const isMetadata = (at: number): boolean =>
@@ -65,8 +71,8 @@ function invalidFetch({ raft }: RaftServices): RaftFetchResponse {
 function fetchResponse(
   services: RaftServices,
   response: RaftFetchResponse,
-  by: AskedBy,
-): Parameters<Responds<FetchResponse>>[0] {
+  by: RequestOrigin,
+): Parameters<RespondToRaftRequest<FetchResponse>>[0] {
   const { diverging, snapshot, leaderId, epoch } = response;
   const partition = {
     partitionIndex: 0,
@@ -94,8 +100,8 @@ function fetchResponse(
 export function serveFetchSnapshot(
   services: RaftServices,
   request: FetchSnapshotRequest,
-  by: AskedBy,
-  respond: Responds<FetchSnapshotResponse>,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<FetchSnapshotResponse>,
 ) {
   if (isOtherCluster(services, request.clusterId)) return respond({ errorCode: errorCode.INCONSISTENT_CLUSTER_ID });
   const { topics } = request;

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import type { RaftRequest, RaftResponse, VoteRequest } from '../../raft/types.ts';
-import { askApiVersions, type VersionRange } from '../../rpc/api-versions.ts';
+import { requestApiVersions, type VersionRange } from '../../rpc/api-versions.ts';
 import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import { RpcClient } from '../../rpc/rpc-client.ts';
 import { ServedVersions } from '../../rpc/served-versions.ts';
@@ -67,9 +67,9 @@ export class RaftNetwork {
     }
     peer.served.choose(rpcOf(request), (version) => {
       if (version === null) requester.onNoResponse(correlation);
-      else if (version >= 0) this.#ask(correlation, to, peer, request, version);
-      else if (request.kind === 'vote' && request.preVote) this.#askOlder(correlation, to, peer, request);
-      else this.#cannotAsk(correlation, to, peer, request);
+      else if (version >= 0) this.#sendRequest(correlation, to, peer, request, version);
+      else if (request.kind === 'vote' && request.preVote) this.#preVoteWithOlderPeer(correlation, to, peer, request);
+      else this.#onUnsupported(correlation, to, peer, request);
     });
   }
 
@@ -77,14 +77,14 @@ export class RaftNetwork {
    * Voters before 4.0 do not support pre-vote (KIP-996), so only a real vote shows how they would vote. A reachable one
    * is treated as granting the pre-vote; Apache Kafka's replicas become candidates at once.
    */
-  #askOlder(correlation: number, to: NodeId, peer: Peer, preVote: VoteRequest): void {
+  #preVoteWithOlderPeer(correlation: number, to: NodeId, peer: Peer, preVote: VoteRequest): void {
     const { requester } = this.#options;
     // The node may have stopped or been upgraded since it reported its versions.
     peer.served.forget();
     peer.served.choose(rpcOf({ ...preVote, preVote: false }), (version) => {
       if (version === null) requester.onNoResponse(correlation);
-      else if (version < 0) this.#cannotAsk(correlation, to, peer, preVote);
-      else if (version >= rpcOf(preVote).lowestVersion) this.#ask(correlation, to, peer, preVote, version);
+      else if (version < 0) this.#onUnsupported(correlation, to, peer, preVote);
+      else if (version >= rpcOf(preVote).lowestVersion) this.#sendRequest(correlation, to, peer, preVote, version);
       else {
         const { epoch } = preVote;
         requester.onResponse(correlation, { kind: 'vote', error: 'none', leaderId: -1, epoch, granted: true });
@@ -92,7 +92,7 @@ export class RaftNetwork {
     });
   }
 
-  #cannotAsk(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
+  #onUnsupported(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
     this.#warnOnce(to, peer, `it supports no compatible version of api ${rpcOf(request).apiKey}`);
     this.#options.requester.onNoResponse(correlation);
   }
@@ -100,7 +100,7 @@ export class RaftNetwork {
   /** The kraft.version range that a prospective voter supports; null if it does not respond. */
   kraftVersionsAt(address: ControllerAddress): Promise<VersionRange | null> {
     const { softwareVersion, requestTimeoutMs } = this.#options;
-    return askKraftVersions(this.#client(address), softwareVersion, requestTimeoutMs);
+    return requestKraftVersions(this.#client(address), softwareVersion, requestTimeoutMs);
   }
 
   close(): void {
@@ -141,7 +141,7 @@ export class RaftNetwork {
     });
   }
 
-  #ask(correlation: number, to: NodeId, peer: Peer, request: RaftRequest, version: number): void {
+  #sendRequest(correlation: number, to: NodeId, peer: Peer, request: RaftRequest, version: number): void {
     const { requester, book, wire, requestTimeoutMs } = this.#options;
     const body = encodeRaftRequest(request, version, wire);
     peer.client.send(rpcOf(request).apiKey, version, body, requestTimeoutMs, (response) => {
@@ -187,9 +187,13 @@ const apiVersionsVersion = 4;
 const unsupported: VersionRange = { min: 0, max: 0 };
 
 /** Fetches a node's supported kraft.version range; null if it does not respond. Closes the client. */
-function askKraftVersions(client: RpcClient, softwareVersion: string, timeoutMs: number): Promise<VersionRange | null> {
+function requestKraftVersions(
+  client: RpcClient,
+  softwareVersion: string,
+  timeoutMs: number,
+): Promise<VersionRange | null> {
   return new Promise((resolve) => {
-    askApiVersions(client, apiVersionsVersion, softwareVersion, timeoutMs, (response) => {
+    requestApiVersions(client, apiVersionsVersion, softwareVersion, timeoutMs, (response) => {
       const feature = response?.supportedFeatures.find(({ name }) => name === 'kraft.version');
       const range = feature === undefined ? unsupported : { min: feature.minVersion, max: feature.maxVersion };
       resolve(response === null ? null : range);

@@ -34,12 +34,12 @@ export interface RaftServices {
 }
 
 /** The version of a request, and the listener that received it. */
-export interface AskedBy {
+export interface RequestOrigin {
   readonly version: number;
   readonly listenerName: string;
 }
 
-export type Responds<T> = (response: Init<T>) => void;
+export type RespondToRaftRequest<T> = (response: Init<T>) => void;
 
 export function isOtherCluster(services: RaftServices, clusterId: string | null): boolean {
   return clusterId !== null && clusterId !== services.clusterId;
@@ -49,14 +49,14 @@ export function isOtherCluster(services: RaftServices, clusterId: string | null)
 function leaderNodes(
   services: RaftServices,
   leaderId: NodeId,
-  { listenerName }: AskedBy,
+  { listenerName }: RequestOrigin,
 ): { nodeId: number; host: string; port: number }[] {
   if (leaderId < 0) return [];
   const endpoint = services.endpointsOf(leaderId).find(({ name }) => name === listenerName);
   return endpoint === undefined ? [] : [{ nodeId: leaderId, host: endpoint.host, port: endpoint.port }];
 }
 
-const ofMetadata = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
+const inMetadataTopic = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
 
 function errorOf(services: RaftServices, request: { readonly clusterId: string | null }): number {
   return isOtherCluster(services, request.clusterId) ? errorCode.INCONSISTENT_CLUSTER_ID : errorCode.INVALID_REQUEST;
@@ -67,7 +67,12 @@ function voterKey({ raft }: RaftServices, id: NodeId, directoryId: Uuid): Replic
   return id < 0 ? raft.local : { id, directoryId };
 }
 
-export function serveVote(services: RaftServices, request: VoteRequest, by: AskedBy, respond: Responds<VoteResponse>) {
+export function serveVote(
+  services: RaftServices,
+  request: VoteRequest,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<VoteResponse>,
+) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
     return respond({ errorCode: errorOf(services, request) });
@@ -86,15 +91,15 @@ export function serveVote(services: RaftServices, request: VoteRequest, by: Aske
     const { error, leaderId, epoch } = response;
     const voteGranted = response.kind === 'vote' && response.granted;
     const result = { partitionIndex: 0, errorCode: raftErrorCode(error), leaderId, leaderEpoch: epoch, voteGranted };
-    respond({ topics: ofMetadata(result), ...nodesSince(1, services, leaderId, by) });
+    respond({ topics: inMetadataTopic(result), ...nodesSince(1, services, leaderId, by) });
   });
 }
 
 export function serveBeginEpoch(
   services: RaftServices,
   request: BeginQuorumEpochRequest,
-  by: AskedBy,
-  respond: Responds<BeginQuorumEpochResponse>,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<BeginQuorumEpochResponse>,
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
@@ -106,15 +111,15 @@ export function serveBeginEpoch(
   services.raft.receive({ kind: 'begin-epoch', leaderId, epoch: leaderEpoch, voter, endpoints }, (response) => {
     if (response.error === 'none') services.learn(leaderId, endpoints);
     const result = { partitionIndex: 0, ...quorumFields(response) };
-    respond({ topics: ofMetadata(result), ...nodesSince(1, services, response.leaderId, by) });
+    respond({ topics: inMetadataTopic(result), ...nodesSince(1, services, response.leaderId, by) });
   });
 }
 
 export function serveEndEpoch(
   services: RaftServices,
   request: EndQuorumEpochRequest,
-  by: AskedBy,
-  respond: Responds<EndQuorumEpochResponse>,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<EndQuorumEpochResponse>,
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
@@ -130,15 +135,15 @@ export function serveEndEpoch(
       : preferredSuccessors.map((id) => ({ id, directoryId: zeroUuid }));
   services.raft.receive({ kind: 'end-epoch', leaderId, epoch: leaderEpoch, preferred }, (response) => {
     const result = { partitionIndex: 0, ...quorumFields(response) };
-    respond({ topics: ofMetadata(result), ...nodesSince(1, services, response.leaderId, by) });
+    respond({ topics: inMetadataTopic(result), ...nodesSince(1, services, response.leaderId, by) });
   });
 }
 
 export function serveUpdateVoter(
   services: RaftServices,
   request: UpdateRaftVoterRequest,
-  by: AskedBy,
-  respond: Responds<UpdateRaftVoterResponse>,
+  by: RequestOrigin,
+  respond: RespondToRaftRequest<UpdateRaftVoterResponse>,
 ) {
   const reply = (code: number, leaderId: NodeId, epoch: LeaderEpoch): void => {
     const [node] = leaderNodes(services, leaderId, by);
@@ -168,6 +173,6 @@ function quorumFields({ error, leaderId, epoch }: RaftResponse) {
   return { errorCode: raftErrorCode(error), leaderId, leaderEpoch: epoch };
 }
 
-export function nodesSince(version: number, services: RaftServices, leaderId: NodeId, by: AskedBy) {
+export function nodesSince(version: number, services: RaftServices, leaderId: NodeId, by: RequestOrigin) {
   return by.version >= version ? { nodeEndpoints: leaderNodes(services, leaderId, by) } : {};
 }

@@ -113,7 +113,7 @@ export function encodeRaftRequest(request: RaftRequest, version: number, setting
   return writer.toBytes();
 }
 
-const ofMetadata = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
+const inMetadataTopic = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
 
 function vote(request: VoteRequest, version: number, { clusterId }: RaftWireSettings) {
   const partition = {
@@ -126,12 +126,17 @@ function vote(request: VoteRequest, version: number, { clusterId }: RaftWireSett
     lastOffset: BigInt(request.lastOffset),
     ...(version >= 2 ? { preVote: request.preVote } : {}),
   };
-  return { clusterId, voterId: request.voter.id, topics: ofMetadata(partition) };
+  return { clusterId, voterId: request.voter.id, topics: inMetadataTopic(partition) };
 }
 
 function beginEpoch({ leaderId, epoch, voter, endpoints }: BeginEpochRequest, { clusterId }: RaftWireSettings) {
   const partition = { partitionIndex: 0, voterDirectoryId: voter.directoryId, leaderId, leaderEpoch: epoch };
-  return { clusterId, voterId: voter.id, topics: ofMetadata(partition), leaderEndpoints: endpoints.map(wireEndpoint) };
+  return {
+    clusterId,
+    voterId: voter.id,
+    topics: inMetadataTopic(partition),
+    leaderEndpoints: endpoints.map(wireEndpoint),
+  };
 }
 
 function endEpoch({ leaderId, epoch, preferred }: EndEpochRequest, { clusterId, endpoints }: RaftWireSettings) {
@@ -140,7 +145,7 @@ function endEpoch({ leaderId, epoch, preferred }: EndEpochRequest, { clusterId, 
     candidateDirectoryId: directoryId,
   }));
   const partition = { partitionIndex: 0, leaderId, leaderEpoch: epoch, preferredCandidates };
-  return { clusterId, topics: ofMetadata(partition), leaderEndpoints: endpoints.map(wireEndpoint) };
+  return { clusterId, topics: inMetadataTopic(partition), leaderEndpoints: endpoints.map(wireEndpoint) };
 }
 
 function fetch(request: FetchRequest, version: number, { clusterId, fetchMaxBytes }: RaftWireSettings) {
@@ -219,7 +224,7 @@ export function decodeRaftResponse(
       const message = decodeVoteResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return onResponse(message.nodeEndpoints, {
+      return withLeaderAddress(message.nodeEndpoints, {
         kind: 'vote',
         ...quorumOf(partition),
         granted: partition.voteGranted,
@@ -229,18 +234,18 @@ export function decodeRaftResponse(
       const message = decodeBeginQuorumEpochResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return onResponse(message.nodeEndpoints, { kind: 'begin-epoch', ...quorumOf(partition) });
+      return withLeaderAddress(message.nodeEndpoints, { kind: 'begin-epoch', ...quorumOf(partition) });
     }
     case 'end-epoch': {
       const message = decodeEndQuorumEpochResponse(reader, version);
       const partition = message.errorCode === 0 ? onlyNamedPartition(message.topics) : undefined;
       if (partition === undefined) return null;
-      return onResponse(message.nodeEndpoints, { kind: 'end-epoch', ...quorumOf(partition) });
+      return withLeaderAddress(message.nodeEndpoints, { kind: 'end-epoch', ...quorumOf(partition) });
     }
     case 'fetch':
-      return fetched(reader, version, checksum);
+      return decodeFetch(reader, version, checksum);
     case 'fetch-snapshot':
-      return snapshotFetched(reader, version);
+      return decodeFetchSnapshot(reader, version);
     case 'update-voter': {
       const { errorCode, currentLeader } = decodeUpdateRaftVoterResponse(reader, version);
       const { leaderId, leaderEpoch, host, port } = currentLeader;
@@ -248,50 +253,56 @@ export function decodeRaftResponse(
       return { response, leaderEndpoint: leaderId >= 0 && host !== '' ? { host, port } : null };
     }
     case 'add-voter':
-      return changed(decodeAddRaftVoterResponse(reader, version).errorCode);
+      return voterChangeResponse(decodeAddRaftVoterResponse(reader, version).errorCode);
     case 'remove-voter':
-      return changed(decodeRemoveRaftVoterResponse(reader, version).errorCode);
+      return voterChangeResponse(decodeRemoveRaftVoterResponse(reader, version).errorCode);
   }
 }
 
 /** These responses do not name the leader. */
-function changed(code: number): RaftResponseMessage {
+function voterChangeResponse(code: number): RaftResponseMessage {
   return {
     response: { kind: 'change-voters', error: raftErrorOf(code), leaderId: -1, epoch: -1 },
     leaderEndpoint: null,
   };
 }
 
-function fetched(reader: Reader, version: number, checksum: Checksum): RaftResponseMessage | null {
+function decodeFetch(reader: Reader, version: number, checksum: Checksum): RaftResponseMessage | null {
   const { errorCode, responses, nodeEndpoints } = decodeFetchResponse(reader, version);
   const isMetadata = (at: number): boolean => responses[at]!.topicId === metadataTopicId;
   const partition =
     errorCode === 0 ? onlyPartition(responses, isMetadata, ({ partitionIndex }) => partitionIndex) : undefined;
   if (partition === undefined) return null;
   const { divergingEpoch, snapshotId, records } = partition;
-  return onResponse(nodeEndpoints, {
+  return withLeaderAddress(nodeEndpoints, {
     kind: 'fetch',
     error: raftErrorOf(partition.errorCode),
     leaderId: partition.currentLeader.leaderId,
     epoch: partition.currentLeader.leaderEpoch,
     highWatermark: Number(partition.highWatermark),
-    diverging: named(divergingEpoch),
-    snapshot: named(snapshotId),
+    diverging: offsetAndEpochOf(divergingEpoch),
+    snapshot: offsetAndEpochOf(snapshotId),
     batches: replicatedBatches(records ?? emptyBytes, checksum),
   });
 }
 
 /** Absent fields read as -1. */
-function named({ endOffset, epoch }: { readonly endOffset: bigint; readonly epoch: number }): OffsetAndEpoch | null {
+function offsetAndEpochOf({
+  endOffset,
+  epoch,
+}: {
+  readonly endOffset: bigint;
+  readonly epoch: number;
+}): OffsetAndEpoch | null {
   return endOffset < 0n && epoch < 0 ? null : { offset: Number(endOffset), epoch };
 }
 
-function snapshotFetched(reader: Reader, version: number): RaftResponseMessage | null {
+function decodeFetchSnapshot(reader: Reader, version: number): RaftResponseMessage | null {
   const { errorCode, topics, nodeEndpoints } = decodeFetchSnapshotResponse(reader, version);
   const isMetadata = (at: number): boolean => topics[at]!.name === metadataTopicName;
   const partition = errorCode === 0 ? onlyPartition(topics, isMetadata, ({ index }) => index) : undefined;
   if (partition === undefined) return null;
-  return onResponse(nodeEndpoints, {
+  return withLeaderAddress(nodeEndpoints, {
     kind: 'fetch-snapshot',
     error: raftErrorOf(partition.errorCode),
     leaderId: partition.currentLeader.leaderId,
@@ -307,7 +318,7 @@ function quorumOf(partition: { readonly errorCode: number; readonly leaderId: nu
   return { error: raftErrorOf(partition.errorCode), leaderId: partition.leaderId, epoch: partition.leaderEpoch };
 }
 
-function onResponse(
+function withLeaderAddress(
   nodes: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[],
   response: RaftResponse,
 ): RaftResponseMessage {

@@ -92,7 +92,7 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
   // Skip querying the new node, which may be unreachable, if the change will be rejected anyway.
   const range = isNew ? await services.kraftVersionsAt(address) : { min: 0, max: 1 };
   if (range === null) {
-    return late(
+    return timedOut(
       `Aborted add voter operation for ${key} since API_VERSIONS was not answered by ${address.host}:${address.port}`,
     );
   }
@@ -108,7 +108,7 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
     maxKraftVersion: range.max,
   };
   const { timeoutMs, ackWhenCommitted } = request;
-  return ask(services, { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) }, (error) =>
+  return submit(services, { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) }, (error) =>
     additionError(services, error, key),
   );
 }
@@ -119,7 +119,7 @@ async function remove(services: VoterChangeServices, version: number, body: Uint
   const error = errorOf(services, request, 'Remove');
   if (error !== null) return error;
   const voter: ReplicaKey = { id: request.voterId, directoryId: request.voterDirectoryId };
-  return ask(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
+  return submit(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
     removalError(services, error, keyText(request)),
   );
 }
@@ -139,7 +139,7 @@ function errorOf(
   return null;
 }
 
-function ask(
+function submit(
   { raft }: VoterChangeServices,
   request: ChangeVotersRequest,
   messageOf: (error: RaftError) => string | null,
@@ -174,7 +174,7 @@ function commonError(kraftVersion: number, error: RaftError, doing: string): str
 }
 
 const invalid = (message: string): Outcome => ({ code: errorCode.INVALID_REQUEST, message });
-const late = (message: string): Outcome => ({ code: errorCode.REQUEST_TIMED_OUT, message });
+const timedOut = (message: string): Outcome => ({ code: errorCode.REQUEST_TIMED_OUT, message });
 
 function keyText({ voterId, voterDirectoryId }: { readonly voterId: NodeId; readonly voterDirectoryId: Uuid }): string {
   return `ReplicaKey(id=${voterId}, directoryId=${voterDirectoryId})`;

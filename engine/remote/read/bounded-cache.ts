@@ -40,7 +40,7 @@ export class BoundedCache {
 
   /** Reserves memory for a read until `release`. Returns false if none is available. */
   reserve(bytes: number): boolean {
-    if (!this.makeRoom(bytes) && this.heldBytes > 0) return false;
+    if (!this.evictToFit(bytes) && this.heldBytes > 0) return false;
     this.heldBytes += bytes;
     return true;
   }
@@ -50,10 +50,10 @@ export class BoundedCache {
   }
 
   add(entry: Cached): void {
-    this.makeRoom(entry.sizeBytes);
+    this.evictToFit(entry.sizeBytes);
     this.heldBytes += entry.sizeBytes;
     this.unused.set(entry, this.clock.monotonicMs());
-    this.sweepLater();
+    this.scheduleSweep();
   }
 
   /** Marks an entry as used, which makes it evictable. */
@@ -67,7 +67,7 @@ export class BoundedCache {
     entry.dropped();
   }
 
-  private makeRoom(bytes: number): boolean {
+  private evictToFit(bytes: number): boolean {
     const maxBytes = this.bounds.maxBytes();
     const lacks = (): boolean => this.heldBytes + bytes > maxBytes;
     this.dropOlder(this.used, 0, lacks);
@@ -83,12 +83,12 @@ export class BoundedCache {
     }
   }
 
-  private sweepLater(): void {
+  private scheduleSweep(): void {
     if (this.unused.size + this.used.size === 0) return;
     this.sweeper ??= this.clock.schedule(sweepMs, () => {
       this.sweeper = undefined;
       for (const entries of [this.used, this.unused]) this.dropOlder(entries, this.bounds.keptMs(), () => true);
-      this.sweepLater();
+      this.scheduleSweep();
     });
   }
 }

@@ -1,6 +1,6 @@
 import { findTimeInBatch, noSuchOffset, type OffsetAndTimestamp, type RecordCodecs } from '../../log/offset-lookup.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import type { AgreedSegment, PartitionCatalog } from '../partition-catalog.ts';
+import type { MatchingSegment, PartitionCatalog } from '../partition-catalog.ts';
 import type { RequestingLog, TimeRequest } from './requests.ts';
 import type { SegmentRange, SegmentReader } from './segment-reader.ts';
 
@@ -29,7 +29,7 @@ export async function findTime(
 
 function* rangesOf(catalog: PartitionCatalog, log: RequestingLog): Generator<SegmentRange> {
   for (let offset = log.logStartOffset; offset < log.localLogStartOffset; ) {
-    const found: AgreedSegment | undefined = catalog.next(offset, log);
+    const found: MatchingSegment | undefined = catalog.next(offset, log);
     if (found === undefined) return;
     yield { segment: found.segment, offset, bound: found.endOffset + 1 };
     offset = found.endOffset + 1;

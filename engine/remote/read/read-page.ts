@@ -1,6 +1,6 @@
 import { StoreError } from '../../base/object-store.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
-import type { AgreedSegment, PartitionCatalog } from '../partition-catalog.ts';
+import type { MatchingSegment, PartitionCatalog } from '../partition-catalog.ts';
 import type { ReadPage, RequestingLog, TieredPageRequest } from './requests.ts';
 import type { SegmentReader } from './segment-reader.ts';
 
@@ -12,7 +12,7 @@ export function segmentWith(
   catalog: PartitionCatalog | undefined,
   log: RequestingLog,
   offset: number,
-): AgreedSegment | undefined {
+): MatchingSegment | undefined {
   const found = catalog?.next(offset, log);
   return found !== undefined && found.segment.startOffset <= offset ? found : undefined;
 }
@@ -21,7 +21,7 @@ export function segmentWith(
 export async function readPage(
   reader: SegmentReader,
   catalog: PartitionCatalog,
-  first: AgreedSegment,
+  first: MatchingSegment,
   request: TieredPageRequest,
 ): Promise<ReadPage> {
   const { log, offset, maxBytes, aheadBytes } = request;
@@ -40,11 +40,11 @@ function readAhead(
   reader: SegmentReader,
   catalog: PartitionCatalog,
   log: RequestingLog,
-  first: AgreedSegment,
+  first: MatchingSegment,
   position: number,
   lengthBytes: number,
 ): void {
-  let current: AgreedSegment | undefined = first;
+  let current: MatchingSegment | undefined = first;
   let [startBytes, leftBytes] = [position, lengthBytes];
   for (let count = 0; current !== undefined && leftBytes > 0 && count <= maxSegmentsAhead; count++) {
     if (!reader.bytes.readAhead(current.segment, startBytes, leftBytes)) return;

@@ -6,7 +6,7 @@ import { hasDelayMark } from '../../protocol/records/delay-marks.ts';
 import {
   hasBatchHeader,
   isIntactStoredBatch,
-  isOldBatch,
+  isLegacyBatch,
   minBatchBytes,
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
@@ -78,7 +78,7 @@ export class SegmentReader {
       const sizeBytes = this.sizeOf(segment, window, at, position);
       const lastOffset = storedLastOffset(window, at);
       // A wrong index must not make the reader miss records.
-      if (isIndexed && position === fromBytes && !isOldBatch(window, at) && batchBaseOffset(window, at) > offset) {
+      if (isIndexed && position === fromBytes && !isLegacyBatch(window, at) && batchBaseOffset(window, at) > offset) {
         throw this.damagedAt(segment, position, 'the offset index does not match the batch');
       }
       if (lastOffset >= offset) {
@@ -127,7 +127,7 @@ export class SegmentReader {
         break;
       }
       hasDelayMarks ||= hasDelayMark(bytes, at);
-      hasTransactions ||= !isOldBatch(bytes, at) && batchIsTransactional(bytes, at);
+      hasTransactions ||= !isLegacyBatch(bytes, at) && batchIsTransactional(bytes, at);
       upTo = lastOffset + 1;
       at += sizeBytes;
     }

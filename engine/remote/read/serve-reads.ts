@@ -78,15 +78,19 @@ export class TierReads {
     link.serveAsync(timeService, (request) => this.time(request));
     link.serveAsync(beginningService, (request) => this.beginning(request));
     link.serveAsync(highestService, async (log) => {
-      return metadata.isReady ? { offset: metadata.partition(log)?.highestOffset(this.whole(log)) ?? -1 } : loading;
+      return metadata.isReady
+        ? { offset: metadata.partition(log)?.highestOffset(this.withAllEpochs(log)) ?? -1 }
+        : loading;
     });
     link.serveAsync(ageService, async ({ log, offset }) => {
       if (!metadata.isReady) return loading;
-      return { timestampMs: metadata.partition(log)?.next(offset, this.whole(log))?.segment.maxTimestampMs ?? -1 };
+      return {
+        timestampMs: metadata.partition(log)?.next(offset, this.withAllEpochs(log))?.segment.maxTimestampMs ?? -1,
+      };
     });
   }
 
-  private whole(log: RequestingLog): RequestingLog {
+  private withAllEpochs(log: RequestingLog): RequestingLog {
     return withLostEpochs(this.host.metadata.partition(log), log);
   }
 
@@ -94,7 +98,7 @@ export class TierReads {
   private async caughtUp(log: RequestingLog, offset: number): Promise<RequestingLog> {
     const { metadata } = this.host;
     if (segmentWith(metadata.partition(log), log, offset) === undefined) await metadata.catchUp(log);
-    return this.whole(log);
+    return this.withAllEpochs(log);
   }
 
   private async page(request: TieredPageRequest): Promise<ReadPage | ReadRejection> {

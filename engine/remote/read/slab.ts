@@ -8,13 +8,13 @@ const unitBytes = 64 * 1024;
  */
 export class Slab {
   private readonly isTaken: Uint8Array;
-  private readonly kind: new (
+  private readonly bufferType: new (
     sizeBytes: number,
   ) => ArrayBufferLike;
   private memory: ArrayBufferLike | undefined;
 
-  constructor(sizeBytes: number, kind: Slab['kind']) {
-    this.kind = kind;
+  constructor(sizeBytes: number, kind: Slab['bufferType']) {
+    this.bufferType = kind;
     this.isTaken = new Uint8Array(Math.ceil(sizeBytes / unitBytes));
   }
 
@@ -30,7 +30,7 @@ export class Slab {
       const taken = this.isTaken.subarray(first, first + count).lastIndexOf(1);
       if (taken < 0) {
         this.isTaken.fill(1, first, first + count);
-        this.memory ??= new this.kind(this.isTaken.length * unitBytes);
+        this.memory ??= new this.bufferType(this.isTaken.length * unitBytes);
         return new Uint8Array(this.memory, first * unitBytes, lengthBytes);
       }
       first = this.isTaken.indexOf(0, first + taken);

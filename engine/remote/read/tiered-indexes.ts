@@ -15,7 +15,7 @@ interface Index {
   readonly table: EntryTable;
 }
 
-interface Known {
+interface CacheEntry {
   readonly index: Promise<Index>;
   cached?: Cached;
 }
@@ -24,7 +24,7 @@ interface Known {
 export class TieredIndexes {
   private readonly store: SegmentStore;
   private readonly cache: BoundedCache;
-  private readonly known = new Map<string, Known>();
+  private readonly entries = new Map<string, CacheEntry>();
 
   constructor(store: SegmentStore, clock: Clock, bounds: Omit<CacheBounds, 'promisedMs'>) {
     this.store = store;
@@ -47,13 +47,13 @@ export class TieredIndexes {
 
   /** Evicts the segment's offset index, which may have pointed to the wrong position. */
   forget({ segmentId }: RemoteSegment): void {
-    const cached = this.known.get(`${segmentId}/offset`)?.cached;
+    const cached = this.entries.get(`${segmentId}/offset`)?.cached;
     if (cached !== undefined) this.cache.drop(cached);
   }
 
   private get<T extends Index>(segment: RemoteSegment, kind: IndexKind, index: T, isSane: (index: T) => boolean) {
     const key = `${segment.segmentId}/${kind}`;
-    const found = this.known.get(key);
+    const found = this.entries.get(key);
     if (found?.cached !== undefined) this.cache.use(found.cached);
     if (found !== undefined) return found.index as Promise<T>;
     const load = async (): Promise<T> => {
@@ -69,17 +69,17 @@ export class TieredIndexes {
         index.table.truncateTo(index.table.count - 1);
       }
       if (!isSane(index)) throw damaged(segment, `its ${kind} index is not in order`);
-      known.cached = { sizeBytes: bytes.length + overheadBytes, dropped: () => this.known.delete(key) };
+      known.cached = { sizeBytes: bytes.length + overheadBytes, dropped: () => this.entries.delete(key) };
       this.cache.add(known.cached);
       this.cache.use(known.cached);
       return index;
     };
     const loading = load().catch((error: unknown) => {
-      this.known.delete(key);
+      this.entries.delete(key);
       throw error;
     });
-    const known: Known = { index: loading };
-    this.known.set(key, known);
+    const known: CacheEntry = { index: loading };
+    this.entries.set(key, known);
     return loading;
   }
 }

@@ -3,7 +3,7 @@ import { readEndTransactionMarker } from '../../log/control-record.ts';
 import { batchAttributes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { hasDelayBits, hasDelayMark, lastHeaderNumber, recordMark } from '../../protocol/records/delay-marks.ts';
-import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { isLegacyBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { WaitingIndex } from './waiting-index.ts';
 
@@ -62,7 +62,7 @@ export class DelayState {
     const lastOffset = storedLastOffset(bytes, at);
     const baseOffset = view.batchBaseOffset(bytes, at);
     let added = 0;
-    if (!isOldBatch(bytes, at)) {
+    if (!isLegacyBatch(bytes, at)) {
       const isMarked = hasDelayMark(bytes, at);
       if (isMarked) this.lastMarkedOffset = lastOffset;
       if (baseOffset > this.nextOffset) this.forgetBelow(baseOffset);

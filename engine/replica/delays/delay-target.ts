@@ -19,6 +19,6 @@ export interface DelayTarget {
 }
 
 /** Accepts broker-generated batches. */
-export interface OwnAppends {
-  pushOwn(append: Append): void;
+export interface InternalAppends {
+  pushInternal(append: Append): void;
 }

@@ -10,8 +10,8 @@ import { asciiBytes, delayMarks, recordMark } from '../../protocol/records/delay
 import { emptyBytes } from '../../protocol/types.ts';
 import { Append } from '../append.ts';
 import type { ReplicaHost } from '../host.ts';
-import type { DelayTarget, OwnAppends } from './delay-target.ts';
-import { type BatchPlaces, type DueRecord, readWaiting } from './read-waiting.ts';
+import type { DelayTarget, InternalAppends } from './delay-target.ts';
+import { type BatchLocations, type DueRecord, readWaiting } from './read-waiting.ts';
 import type { WaitingIndex, WaitingRecord } from './waiting-index.ts';
 
 /** The limits for one round of deliveries, a few milliseconds of work. A single record may exceed them. */
@@ -32,7 +32,7 @@ const retryPlaceName = asciiBytes(delayHeader.retryPlace);
 
 export interface DeliveriesOptions {
   readonly target: DelayTarget;
-  readonly queue: OwnAppends;
+  readonly queue: InternalAppends;
   readonly host: ReplicaHost;
   readonly index: WaitingIndex;
   /** The records of `index` go to the dead-letter topic, and only receipts to this log. */
@@ -41,7 +41,7 @@ export interface DeliveriesOptions {
   onStaleIndex(): void;
 }
 
-type Delivered = (problem: string | null, isTooLarge?: boolean) => void;
+type DeliveryCallback = (problem: string | null, isTooLarge?: boolean) => void;
 
 /**
  * Delivers the due records of one index during one leader epoch of this node.
@@ -67,7 +67,7 @@ export class Deliveries {
    */
   private maxRecords = recordsAtOnce;
   private oversized: { readonly records: WaitingRecord[]; readonly timer: Timer } | undefined;
-  private known: { readonly log: PartitionLog; readonly places: BatchPlaces } | undefined;
+  private locationCache: { readonly log: PartitionLog; readonly places: BatchLocations } | undefined;
 
   constructor(options: DeliveriesOptions) {
     this.options = options;
@@ -116,12 +116,12 @@ export class Deliveries {
     const { maxMessageBytes, segmentBytes } = target.validation;
     const maxBytes = Math.min(bytesAtOnce, maxMessageBytes, segmentBytes) - batchHeaderBytes;
     const taken = index.takeDue(nowMs, this.maxRecords, maxBytes, addedBytes);
-    const delivered: Delivered = (problem, isTooLarge) => {
+    const delivered: DeliveryCallback = (problem, isTooLarge) => {
       if (isTooLarge === true && taken.length === 1) this.postpone(taken[0], problem);
       else this.ended(taken, problem);
     };
-    if (this.known?.log !== target.log) this.known = { log: target.log, places: new Map() };
-    readWaiting(target.log, this.known.places, taken, host.checksum, (error, records) => {
+    if (this.locationCache?.log !== target.log) this.locationCache = { log: target.log, places: new Map() };
+    readWaiting(target.log, this.locationCache.places, taken, host.checksum, (error, records) => {
       if (!this.isCurrent) return;
       if (error instanceof LogError && error.reason === 'corrupt') this.options.onStaleIndex();
       else if (error !== null) delivered(error.message);
@@ -170,7 +170,7 @@ export class Deliveries {
     this.sleep(Math.min(firstPauseMs * 2 ** this.failures++, longestPauseMs), Number.NEGATIVE_INFINITY);
   }
 
-  private writeDeadLetters(records: readonly DueRecord[], delivered: Delivered): void {
+  private writeDeadLetters(records: readonly DueRecord[], delivered: DeliveryCallback): void {
     const { target, host } = this.options;
     const deadLetterTopic = target.validation.delays?.retries?.deadLetterTopic ?? '';
     // The dead-letter topic is no longer configured, so the records are delivered here. Otherwise they would stay
@@ -194,7 +194,7 @@ export class Deliveries {
     });
   }
 
-  private append(records: readonly DueRecord[], areReceipts: boolean, delivered: Delivered): void {
+  private append(records: readonly DueRecord[], areReceipts: boolean, delivered: DeliveryCallback): void {
     const { target, queue, index } = this.options;
     target.whenOpen(() => {
       if (!this.isCurrent) return;
@@ -209,7 +209,7 @@ export class Deliveries {
       const completed = (_tag: number, code: number): void => delivered(code === 0 ? null : `${errorName(code)}`);
       const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed }, 0);
       append.origin = 'coordinator';
-      queue.pushOwn(append);
+      queue.pushInternal(append);
     });
   }
 

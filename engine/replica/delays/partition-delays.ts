@@ -6,7 +6,7 @@ import { walkStored } from '../../protocol/records/split-batches.ts';
 import type { ReplicaHost } from '../host.ts';
 import { encodeDelayState } from './delay-file.ts';
 import { DelayState } from './delay-state.ts';
-import type { DelayTarget, OwnAppends } from './delay-target.ts';
+import type { DelayTarget, InternalAppends } from './delay-target.ts';
 import { Deliveries } from './deliveries.ts';
 import { hideWaiting } from './hide-waiting.ts';
 import { rowBytes } from './waiting-index.ts';
@@ -31,7 +31,7 @@ const failurePauseMs = 1000;
  */
 export class PartitionDelays {
   private readonly target: DelayTarget;
-  private readonly queue: OwnAppends;
+  private readonly queue: InternalAppends;
   private readonly host: ReplicaHost;
   private state: DelayState;
   private timer: Timer | undefined;
@@ -50,7 +50,7 @@ export class PartitionDelays {
   private isSaving = false;
 
   /** Without a `state`, the log is open and has no marks below its high watermark. */
-  constructor(target: DelayTarget, queue: OwnAppends, host: ReplicaHost, state?: DelayState) {
+  constructor(target: DelayTarget, queue: InternalAppends, host: ReplicaHost, state?: DelayState) {
     this.target = target;
     this.queue = queue;
     this.host = host;

@@ -22,7 +22,7 @@ const maxGapBytes = 1024;
 const maxPlaces = 1024;
 
 /** The positions of batches in one log, by base offset. They are invalid after a truncation. */
-export type BatchPlaces = Map<number, ReadLocation>;
+export type BatchLocations = Map<number, ReadLocation>;
 
 const cursor = new RecordCursor();
 const headerOfOne = new Uint8Array(batchHeaderBytes);
@@ -31,7 +31,7 @@ writeInt32(headerOfOne, batchLayout.recordCount, 1);
 /** Reads individual records in the given order. Fails with LogError `corrupt` if one has changed. */
 export function readWaiting(
   log: PartitionLog,
-  places: BatchPlaces,
+  places: BatchLocations,
   records: readonly WaitingRecord[],
   checksum: Checksum,
   done: (error: Error | null, read: DueRecord[]) => void,

@@ -71,7 +71,7 @@ export class SegmentRepair {
 
   async run(): Promise<void> {
     const { corrupt, disputed, hasCorruptIndex } = this.found;
-    for (const header of disputed) await this.settle(header);
+    for (const header of disputed) await this.resolveDispute(header);
     if (this.outcomes.length > 0) return;
     if (hasCorruptIndex) return this.rebuildIndexes();
     const rest: Copy[] = [];
@@ -86,11 +86,11 @@ export class SegmentRepair {
     this.outcomes.push({ firstOffset, nextOffset, state, detail });
   }
 
-  private get unavailable(): string {
+  private get unavailableText(): string {
     return `the replica on broker ${[...this.copies.unavailable].join(' and ')} is unavailable`;
   }
 
-  private get copied(): string {
+  private get copiedText(): string {
     return `copied from broker ${[...this.copies.sources].join(' and ')}`;
   }
 
@@ -98,7 +98,7 @@ export class SegmentRepair {
    * Resolves a conflict between a batch header and the index or epoch history by consulting another replica. Without
    * one, only the epoch history is trusted.
    */
-  private async settle({ field, positionBytes, crc, baseOffset, leaderEpoch }: DisputedHeader): Promise<void> {
+  private async resolveDispute({ field, positionBytes, crc, baseOffset, leaderEpoch }: DisputedHeader): Promise<void> {
     const { copies, segment } = this;
     const { log } = this.context;
     let [isConfirmed, isRefuted] = [false, false];
@@ -116,7 +116,7 @@ export class SegmentRepair {
     const header = await log.read(segment, positionBytes, batchHeaderBytes);
     const range = { firstOffset: baseOffset, nextOffset: baseOffset + view.batchLastOffsetDelta(header, 0) + 1 };
     if (!isConfirmed && !isRefuted && copies.unavailable.size > 0)
-      return this.report(range, 'pending', this.unavailable);
+      return this.report(range, 'pending', this.unavailableText);
     if (!isConfirmed && (isRefuted || field === 'baseOffset')) return;
     writeInt64(header, batchLayout.baseOffset, baseOffset);
     writeInt32(header, batchLayout.partitionLeaderEpoch, leaderEpoch);
@@ -152,13 +152,13 @@ export class SegmentRepair {
     // Replicas are compacted independently, so each is asked for an identical copy before they are combined.
     for (const node of partition.logConfig.cleanupCompact && others.length > 1 ? others : []) {
       const original = originalOf(await this.copyOf(range, local, [node]));
-      if (original !== null) return write(original, this.copied);
+      if (original !== null) return write(original, this.copiedText);
     }
     const copy = await this.copyOf(range, local, others);
     // The segment seemed to end early, but the other replicas have the same gap.
     if (sizeBytes === 0 && copy.sizeBytes === 0 && copy.missing.length === 0) return null;
     const original = originalOf(copy);
-    return original === null ? copy : write(original, this.copied);
+    return original === null ? copy : write(original, this.copiedText);
   }
 
   private async copyOf(range: CorruptRange, local: Uint8Array, nodes: readonly number[]): Promise<Copy> {
@@ -190,7 +190,7 @@ export class SegmentRepair {
     // Followers cannot replicate past a corrupt uncommitted batch, but they have all committed records.
     const isUncommitted = missing.some(({ firstOffset }) => firstOffset >= partition.log.highWatermark);
     if (isUncommitted && (await this.resign(1))) return rebuilding();
-    if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
+    if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailableText);
     // The offsets that no replica can read may be ones that compaction had removed here.
     if (missing.length > 0 && partition.logConfig.cleanupCompact && (await this.correct(copies))) return;
     if (!missing.every((range) => this.isLossAccepted(range)))
@@ -202,7 +202,7 @@ export class SegmentRepair {
       if (fits && (await this.resign(partition.minInsyncReplicas))) return rebuilding();
       if (await this.correct(doubtful)) return;
       if (await yieldLeadership()) return rebuilding();
-      if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailable);
+      if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailableText);
       if (doubtful.some((copy) => this.mayExposeAborted(copy)))
         return reportAll('pending', 'no other replica has compacted these transactions yet');
       if (!doubtful.every(({ range }) => this.isLossAccepted(range))) {
@@ -223,7 +223,7 @@ export class SegmentRepair {
     for (const copy of copies) {
       const discarded = [...copy.missing, ...copy.discarded];
       for (const range of discarded) this.report(range, 'discarded', 'an operator has accepted the loss');
-      if (discarded.length === 0) this.report(copy.range, 'repaired', this.copied);
+      if (discarded.length === 0) this.report(copy.range, 'repaired', this.copiedText);
     }
   }
 

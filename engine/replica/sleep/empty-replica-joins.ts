@@ -6,7 +6,7 @@ import type { ReplicaHost } from '../host.ts';
 import { Leadership } from '../leadership.ts';
 
 /** Stands in for a partition that is not open while its ISR changes. */
-class Joining implements IsrPartition {
+class JoiningPartition implements IsrPartition {
   readonly identity: IsrPartition['identity'];
   readonly name: string;
   readonly isOnline = true;
@@ -32,7 +32,7 @@ class Joining implements IsrPartition {
 export class EmptyReplicaJoins {
   private readonly metadata: SharedMetadata;
   private readonly host: ReplicaHost;
-  private readonly joining = new Map<PartitionRow, Joining>();
+  private readonly joining = new Map<PartitionRow, JoiningPartition>();
 
   constructor(metadata: SharedMetadata, host: ReplicaHost) {
     this.metadata = metadata;
@@ -57,7 +57,7 @@ export class EmptyReplicaJoins {
     leadership.assign(term, 0, nowMs);
     if (!leadership.fetched(follower, 0, 0, brokerEpoch, 0, nowMs) || leadership.expansion(follower, 0) === null)
       return;
-    const joining = new Joining(this.metadata, row, leadership);
+    const joining = new JoiningPartition(this.metadata, row, leadership);
     this.joining.set(row, joining);
     // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.
     submitAlterPartition(joining, this.host, () => {});

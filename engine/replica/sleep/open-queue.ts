@@ -31,7 +31,7 @@ export class OpenQueue {
   }
 
   /** Starts the row if no other row is waiting and there is room; otherwise queues it. */
-  tryAtOnce(row: PartitionRow, nowMs: number): boolean {
+  tryBeginNow(row: PartitionRow, nowMs: number): boolean {
     const hasRoom = this.running.has(row) || (this.waiting.size === 0 && this.running.size < this.max);
     if (hasRoom) this.running.set(row, nowMs);
     else this.waiting.add(row);

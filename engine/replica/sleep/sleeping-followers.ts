@@ -38,7 +38,7 @@ export class SleepingFollowers {
   private readonly joining = new OpenQueue(sleepLimits.joinsAtOnce);
   /** Puts an open replica to sleep if possible, which also frees its slot in the queue. */
   private readonly check: (partition: Partition) => void;
-  private isPlanned = false;
+  private isScheduled = false;
   private isTurnCheckPlanned = false;
   private isClosed = false;
 
@@ -66,7 +66,7 @@ export class SleepingFollowers {
     const needsLog = (isOut || isInitialCheck) && !this.isEmptyReplica(row);
     if (isOut && !needsLog) this.joining.add(row);
     else this.joining.remove(row);
-    if (this.joining.canBegin) this.plan();
+    if (this.joining.canBegin) this.schedule();
     return needsLog && this.tryToOpen(row);
   }
 
@@ -113,7 +113,7 @@ export class SleepingFollowers {
 
   endTurn(row: PartitionRow): void {
     this.opening.end(row);
-    if (this.opening.canBegin) this.plan();
+    if (this.opening.canBegin) this.schedule();
   }
 
   /** To be called about once a second. */
@@ -145,7 +145,7 @@ export class SleepingFollowers {
   /** False: the replica was queued instead. */
   private tryToOpen(row: PartitionRow): boolean {
     if (this.awaitingLeader.size >= sleepLimits.backgroundOpens) this.opening.add(row);
-    else if (this.opening.tryAtOnce(row, this.nowMs)) {
+    else if (this.opening.tryBeginNow(row, this.nowMs)) {
       this.awaitingLeader.set(row, this.nowMs);
       return true;
     }
@@ -162,7 +162,7 @@ export class SleepingFollowers {
       if (this.isClosed) return;
       this.checkResponses();
       if (!this.opening.canBegin) this.checkTurns();
-      this.plan();
+      this.schedule();
       this.planTurnCheck();
     });
   }
@@ -264,16 +264,16 @@ export class SleepingFollowers {
 
   private retryJoins(askedMs: number): void {
     for (const row of this.joining.expire(askedMs)) this.joining.add(row);
-    this.plan();
+    this.schedule();
   }
 
   /** Schedules the queued work with a short delay, because the current event may add more partitions. */
-  private plan(): void {
-    if (this.isPlanned || !(this.mayOpen || this.mayJoin)) return;
-    this.isPlanned = true;
+  private schedule(): void {
+    if (this.isScheduled || !(this.mayOpen || this.mayJoin)) return;
+    this.isScheduled = true;
     this.host.clock.schedule(sleepLimits.gatherMs, () => {
       this.options.slices().run(this.beginInSlices(), () => {
-        this.isPlanned = false;
+        this.isScheduled = false;
       });
     });
   }
@@ -289,7 +289,7 @@ export class SleepingFollowers {
 
   private *beginInSlices(): Generator<void> {
     while (!this.isClosed && (this.mayOpen || this.mayJoin)) {
-      if (this.mayJoin) this.askToJoin(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
+      if (this.mayJoin) this.requestJoins(this.joining.begin(sleepLimits.joinsPerRequest, this.nowMs));
       yield;
       yield* this.open(sleepLimits.backgroundOpens - this.awaitingLeader.size);
     }
@@ -304,7 +304,7 @@ export class SleepingFollowers {
     }
   }
 
-  private askToJoin(rows: readonly PartitionRow[]): void {
+  private requestJoins(rows: readonly PartitionRow[]): void {
     const { partitions } = this.replicas.metadata;
     const joins = new Map<WakeListener, EmptyReplicaJoin[]>();
     for (const row of rows) {

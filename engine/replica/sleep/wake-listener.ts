@@ -122,12 +122,12 @@ export class WakeListener {
         return;
       }
       this.failures = 0;
-      for (const page of response.pages) this.take(page);
+      for (const page of response.pages) this.applyPage(page);
       this.listen();
     });
   }
 
-  private take({ shard, generation, position, entries }: WakeListPage): void {
+  private applyPage({ shard, generation, position, entries }: WakeListPage): void {
     const { wanted, cursors } = this;
     while (cursors.length <= shard) cursors.push(noCursor);
     if (cursors[shard]!.generation !== generation) wanted.deleteValue(shard);
@@ -163,14 +163,14 @@ export class WakeListener {
   /** The broker may have been replaced by another implementation, so the next connection starts by asking again. */
   private failed(): void {
     this.close();
-    this.beginLater(failureDelayMs(this.failures, this.options.settings().backoffMs));
+    this.scheduleBegin(failureDelayMs(this.failures, this.options.settings().backoffMs));
     this.failures += 1;
   }
 
-  private beginLater(delayMs: number): void {
+  private scheduleBegin(delayMs: number): void {
     this.timer = this.options.clock.schedule(delayMs, () => {
       if (this.options.isAlive()) this.begin();
-      else this.beginLater(sleepLimits.minListenMs);
+      else this.scheduleBegin(sleepLimits.minListenMs);
     });
   }
 }

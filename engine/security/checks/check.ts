@@ -16,7 +16,7 @@ export interface CheckContext {
 }
 
 /** The result of a check. */
-export type Checked<Req, Res> =
+export type CheckResult<Req, Res> =
   /** The whole request is refused with this error code. The API has its own form of response for that. */
   | { readonly errorCode: number }
   | { readonly response: Init<Res> }
@@ -27,17 +27,17 @@ export type Checked<Req, Res> =
  * Decides which parts of a decoded request are allowed, before anything in it is looked up. It runs only if an
  * authorizer is configured.
  */
-export type Check<Req = never, Res = never> = (request: Req, context: CheckContext) => Checked<Req, Res>;
+export type Check<Req = never, Res = never> = (request: Req, context: CheckContext) => CheckResult<Req, Res>;
 
-/** `Checked` and `Check` for any API. */
-export type AnyChecked =
+/** `CheckResult` and `Check` for any API. */
+export type AnyCheckResult =
   | { readonly errorCode: number }
   | { readonly response: object }
   | { readonly request: object; readonly complete?: (response: never) => object };
-export type AnyCheck = (request: never, context: CheckContext) => AnyChecked;
+export type AnyCheck = (request: never, context: CheckContext) => AnyCheckResult;
 
 /** Divides items into those for which the operation is allowed and the others. */
-export function divide<T>(
+export function splitByAccess<T>(
   items: readonly T[],
   isAllowed: (item: T) => boolean,
 ): { readonly allowed: T[]; readonly refused: T[] } {
@@ -74,7 +74,7 @@ export function eachTopic<T, Req extends WithTopics<T>, Res extends { readonly t
   refuse: (topic: ElementOf<Req['topics']>, context: CheckContext) => Init<ElementOf<Res['topics']>>,
 ): Check<Req, Res> {
   return (request, context) => {
-    const { allowed, refused } = divide(request.topics as readonly ElementOf<Req['topics']>[], (topic) => {
+    const { allowed, refused } = splitByAccess(request.topics as readonly ElementOf<Req['topics']>[], (topic) => {
       const name = nameOf(topic, context);
       return name === undefined || context.access.allows(operation, 'Topic', name);
     });

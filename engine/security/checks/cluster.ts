@@ -11,7 +11,7 @@ import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
 import { type AclOperation, clusterName } from '../acl-codes.ts';
 import { type Authorization, checkedBy, needs } from './authorization.ts';
-import { type Check, divide, inOrder } from './check.ts';
+import { type Check, inOrder, splitByAccess } from './check.ts';
 import {
   type ConfigEntry,
   deadLetterError,
@@ -156,7 +156,7 @@ interface AlterConfigsResponse {
 /** AlterConfigs and IncrementalAlterConfigs. */
 export const checkAlterConfigs: Check<AlterConfigsRequest, AlterConfigsResponse> = (request, { access }) => {
   const errors = new Map(request.resources.map((resource) => [resource, alterError(access, resource)]));
-  const { allowed, refused } = divide(request.resources, (resource) => errors.get(resource) === null);
+  const { allowed, refused } = splitByAccess(request.resources, (resource) => errors.get(resource) === null);
   if (refused.length === 0) return { request };
   const results = refused.map((resource) => {
     const { resourceType, resourceName } = resource;

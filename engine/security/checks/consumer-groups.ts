@@ -8,7 +8,7 @@ import type {
 } from '../../protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
 import type { Init } from '../../protocol/types.ts';
-import { type Check, divide } from './check.ts';
+import { type Check, splitByAccess } from './check.ts';
 
 export const checkConsumerGroupHeartbeat: Check<ConsumerGroupHeartbeatRequest, never> = (request, { access }) => {
   const { groupId, subscribedTopicNames } = request;
@@ -24,7 +24,9 @@ export const checkConsumerGroupDescribe: Check<ConsumerGroupDescribeRequest, Con
   request,
   { access },
 ) => {
-  const { allowed, refused } = divide(request.groupIds, (groupId) => access.allows('Describe', 'Group', groupId));
+  const { allowed, refused } = splitByAccess(request.groupIds, (groupId) =>
+    access.allows('Describe', 'Group', groupId),
+  );
   const responses = refused.map((groupId) => ({ groupId, errorCode: errorCode.GROUP_AUTHORIZATION_FAILED }));
   const maySee = (assignment: Init<Assignment> | undefined): boolean =>
     (assignment?.topicPartitions ?? []).every(({ topicName = '' }) => access.allows('Describe', 'Topic', topicName));

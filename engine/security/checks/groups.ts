@@ -14,7 +14,7 @@ import type { OffsetDeleteRequest } from '../../protocol/generated/offset-delete
 import type { OffsetDeleteResponse } from '../../protocol/generated/offset-delete-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
-import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
+import { type Check, type CheckContext, eachTopic, splitByAccess } from './check.ts';
 
 const groupRefused = errorCode.GROUP_AUTHORIZATION_FAILED;
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -38,7 +38,7 @@ interface CommittedTopic {
 }
 
 /** The result for a topic of a commit. `idsSince`: the first version in which topics have ids instead of names. */
-export function refuseCommit(idsSince: number, code: number) {
+export function denyCommit(idsSince: number, code: number) {
   return ({ name, topicId, partitions }: CommittedTopic, { version }: CheckContext) => ({
     ...(version >= idsSince ? { topicId } : { name }),
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code })),
@@ -54,12 +54,12 @@ const commitIdsSince = 10;
 const checkCommittedTopics: Check<OffsetCommitRequest, OffsetCommitResponse> = eachTopic(
   'Read',
   committedName(commitIdsSince),
-  refuseCommit(commitIdsSince, topicRefused),
+  denyCommit(commitIdsSince, topicRefused),
 );
 
 export const checkOffsetCommit: typeof checkCommittedTopics = (request, context) => {
   if (context.access.allows('Read', 'Group', request.groupId)) return checkCommittedTopics(request, context);
-  const refuse = refuseCommit(commitIdsSince, groupRefused);
+  const refuse = denyCommit(commitIdsSince, groupRefused);
   return { response: { topics: request.topics.map((topic) => refuse(topic, context)) } };
 };
 
@@ -78,7 +78,7 @@ export const checkOffsetDelete: typeof checkDeletedOffsets = (request, context) 
     : { errorCode: groupRefused };
 
 export const checkDescribeGroups: Check<DescribeGroupsRequest, DescribeGroupsResponse> = (request, { access }) => {
-  const { allowed, refused } = divide(request.groups, (groupId) => access.allows('Describe', 'Group', groupId));
+  const { allowed, refused } = splitByAccess(request.groups, (groupId) => access.allows('Describe', 'Group', groupId));
   if (refused.length === 0) return { request };
   const responses = refused.map((groupId) => ({ groupId, errorCode: groupRefused }));
   const complete = ({ groups = [], ...rest }: Init<DescribeGroupsResponse>) => ({
@@ -89,7 +89,9 @@ export const checkDescribeGroups: Check<DescribeGroupsRequest, DescribeGroupsRes
 };
 
 export const checkDeleteGroups: Check<DeleteGroupsRequest, DeleteGroupsResponse> = (request, { access }) => {
-  const { allowed, refused } = divide(request.groupsNames, (groupId) => access.allows('Delete', 'Group', groupId));
+  const { allowed, refused } = splitByAccess(request.groupsNames, (groupId) =>
+    access.allows('Delete', 'Group', groupId),
+  );
   if (refused.length === 0) return { request };
   const responses = Array.from(new Set(refused), (groupId) => ({ groupId, errorCode: groupRefused }));
   const complete = ({ results = [], ...rest }: Init<DeleteGroupsResponse>) => ({

@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { OffsetFetchRequest, OffsetFetchRequestGroup } from '../../protocol/generated/offset-fetch-request.js';
 import type { OffsetFetchResponse, OffsetFetchResponseGroup } from '../../protocol/generated/offset-fetch-response.js';
 import type { Init } from '../../protocol/types.ts';
-import { type Check, type CheckContext, divide, inOrder } from './check.ts';
+import { type Check, type CheckContext, inOrder, splitByAccess } from './check.ts';
 
 const severalSince = 8;
 const topicIdsSince = 10;
@@ -16,7 +16,7 @@ interface NamedTopic {
   readonly topicId?: TopicId | undefined;
 }
 
-interface AskedTopic extends NamedTopic {
+interface RequestedTopic extends NamedTopic {
   readonly partitionIndexes: readonly number[];
 }
 
@@ -25,7 +25,7 @@ function mayDescribeTopic({ name, topicId }: NamedTopic, context: CheckContext):
   return known === undefined || context.access.allows('Describe', 'Topic', known);
 }
 
-function refuseTopic({ name, topicId, partitionIndexes }: AskedTopic, version: number, code: number) {
+function denyTopic({ name, topicId, partitionIndexes }: RequestedTopic, version: number, code: number) {
   return {
     ...(version >= topicIdsSince ? { topicId } : { name }),
     partitions: partitionIndexes.map((partitionIndex) => ({
@@ -48,10 +48,10 @@ const checkOne: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, conte
   const { groupId, topics } = request;
   if (!access.allows('Describe', 'Group', groupId)) {
     if (version >= groupErrorSince) return { response: { errorCode: groupRefused } };
-    return { response: { topics: (topics ?? []).map((topic) => refuseTopic(topic, version, groupRefused)) } };
+    return { response: { topics: (topics ?? []).map((topic) => denyTopic(topic, version, groupRefused)) } };
   }
-  const { allowed, refused } = divide(topics ?? [], (topic) => mayDescribeTopic(topic, context));
-  const responses = refused.map((topic) => refuseTopic(topic, version, topicRefused));
+  const { allowed, refused } = splitByAccess(topics ?? [], (topic) => mayDescribeTopic(topic, context));
+  const responses = refused.map((topic) => denyTopic(topic, version, topicRefused));
   const complete = (response: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
     const told = (response.topics ?? []).filter((topic) => topics !== null || mayDescribeTopic(topic, context));
     return { ...response, topics: [...told, ...responses] };
@@ -61,17 +61,17 @@ const checkOne: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, conte
 
 const checkGroups: Check<OffsetFetchRequest, OffsetFetchResponse> = (request, context) => {
   const { version, access } = context;
-  const groups = divide(request.groups, ({ groupId }) => access.allows('Describe', 'Group', groupId));
+  const groups = splitByAccess(request.groups, ({ groupId }) => access.allows('Describe', 'Group', groupId));
   const parts = groups.allowed.map((group) => ({
     group,
-    ...divide(group.topics ?? [], (topic) => mayDescribeTopic(topic, context)),
+    ...splitByAccess(group.topics ?? [], (topic) => mayDescribeTopic(topic, context)),
   }));
   const complete = ({ groups: responses = [], ...rest }: Init<OffsetFetchResponse>): Init<OffsetFetchResponse> => {
     const told = responses.map((response, index): Init<OffsetFetchResponseGroup> => {
       const { group, refused } = parts[index]!;
       if ((response.errorCode ?? 0) !== 0) return response;
       const seen = (response.topics ?? []).filter((topic) => group.topics !== null || mayDescribeTopic(topic, context));
-      return { ...response, topics: [...seen, ...refused.map((topic) => refuseTopic(topic, version, topicRefused))] };
+      return { ...response, topics: [...seen, ...refused.map((topic) => denyTopic(topic, version, topicRefused))] };
     });
     const refused = new Set(groups.refused);
     const errorOf = (group: OffsetFetchRequestGroup) =>

@@ -10,7 +10,7 @@ import type { DescribeShareGroupOffsetsRequest } from '../../protocol/generated/
 import type { DescribeShareGroupOffsetsResponse } from '../../protocol/generated/describe-share-group-offsets-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
-import { type Check, divide } from './check.ts';
+import { type Check, splitByAccess } from './check.ts';
 
 const errorFields = (code: number) => ({ errorCode: code, errorMessage: errorMessage(code) });
 const groupRefused = errorFields(errorCode.GROUP_AUTHORIZATION_FAILED);
@@ -37,7 +37,9 @@ export const checkDescribeShareOffsets: Check<DescribeShareGroupOffsetsRequest, 
 ) => {
   const maySee = ({ topicName = '' }): boolean => access.allows('Describe', 'Topic', topicName);
   const parts = request.groups.map((group) => {
-    return access.allows('Describe', 'Group', group.groupId) ? { group, ...divide(group.topics ?? [], maySee) } : null;
+    return access.allows('Describe', 'Group', group.groupId)
+      ? { group, ...splitByAccess(group.topics ?? [], maySee) }
+      : null;
   });
   const groups = parts.flatMap((part) =>
     part === null ? [] : [{ ...part.group, topics: part.group.topics && part.allowed }],
@@ -65,12 +67,14 @@ export const checkAlterShareOffsets: Check<AlterShareGroupOffsetsRequest, AlterS
   { access },
 ) => {
   if (!access.allows('Read', 'Group', request.groupId)) return { response: groupRefused };
-  const { allowed, refused } = divide(request.topics, ({ topicName }) => access.allows('Read', 'Topic', topicName));
+  const { allowed, refused } = splitByAccess(request.topics, ({ topicName }) =>
+    access.allows('Read', 'Topic', topicName),
+  );
   const responses = refused.map(({ topicName, partitions }) => ({
     topicName,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...topicRefused })),
   }));
-  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, responses) };
+  return { request: { ...request, topics: allowed }, complete: (response) => withDenied(response, responses) };
 };
 
 export const checkDeleteShareOffsets: Check<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse> = (
@@ -78,12 +82,14 @@ export const checkDeleteShareOffsets: Check<DeleteShareGroupOffsetsRequest, Dele
   { access },
 ) => {
   if (!access.allows('Delete', 'Group', request.groupId)) return { response: groupRefused };
-  const { allowed, refused } = divide(request.topics, ({ topicName }) => access.allows('Read', 'Topic', topicName));
+  const { allowed, refused } = splitByAccess(request.topics, ({ topicName }) =>
+    access.allows('Read', 'Topic', topicName),
+  );
   const responses = refused.map(({ topicName }) => ({ topicName, ...topicRefused }));
-  return { request: { ...request, topics: allowed }, complete: (response) => withRefused(response, responses) };
+  return { request: { ...request, topics: allowed }, complete: (response) => withDenied(response, responses) };
 };
 
-function withRefused<Topic>(
+function withDenied<Topic>(
   response: { readonly errorCode?: number | undefined; readonly responses?: readonly Topic[] | undefined },
   refused: readonly Topic[],
 ) {

@@ -9,7 +9,7 @@ import type { StreamsGroupHeartbeatRequest } from '../../protocol/generated/stre
 import { topicsOf } from '../../protocol/streams-calls.ts';
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
-import { type Check, divide } from './check.ts';
+import { type Check, splitByAccess } from './check.ts';
 
 function mayDescribeAllTopics(access: Access, topology: Init<DescribedGroup>['topology']): boolean {
   return topicsOf(topology?.subtopologies).every((name) => access.allows('Describe', 'Topic', name));
@@ -32,7 +32,9 @@ export const checkStreamsGroupDescribe: Check<StreamsGroupDescribeRequest, Strea
   request,
   { access },
 ) => {
-  const { allowed, refused } = divide(request.groupIds, (groupId) => access.allows('Describe', 'Group', groupId));
+  const { allowed, refused } = splitByAccess(request.groupIds, (groupId) =>
+    access.allows('Describe', 'Group', groupId),
+  );
   const shown = (group: Init<DescribedGroup>): Init<DescribedGroup> =>
     mayDescribeAllTopics(access, group.topology) ? group : { groupId: group.groupId!, ...hidden };
   return {

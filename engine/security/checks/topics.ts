@@ -16,7 +16,7 @@ import type { OffsetForLeaderEpochRequest } from '../../protocol/generated/offse
 import type { OffsetForLeaderEpochResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { Init } from '../../protocol/types.ts';
 import { clusterName } from '../acl-codes.ts';
-import { type Check, type CheckContext, divide, eachTopic } from './check.ts';
+import { type Check, type CheckContext, eachTopic, splitByAccess } from './check.ts';
 import { deadLetterError, mayNameDeadLetterTopic } from './retry-topics.ts';
 
 const refused = errorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -72,7 +72,9 @@ export const checkCreatePartitions: Check<CreatePartitionsRequest, CreatePartiti
   request,
   { access },
 ) => {
-  const { allowed, refused: others } = divide(request.topics, ({ name }) => access.allows('Alter', 'Topic', name));
+  const { allowed, refused: others } = splitByAccess(request.topics, ({ name }) =>
+    access.allows('Alter', 'Topic', name),
+  );
   if (others.length === 0) return { request };
   const responses = Array.from(new Set(others.map(({ name }) => name)), (name) => ({
     name,
@@ -122,7 +124,7 @@ export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse>
 /** The first version whose response has the configuration of the new topic. */
 const configsSince = 5;
 
-interface Wanted {
+interface TopicRef {
   readonly name: string | null;
   readonly topicId: TopicId;
 }
@@ -131,14 +133,14 @@ interface Wanted {
 export const checkDeleteTopics: Check<DeleteTopicsRequest, DeleteTopicsResponse> = (request, context) => {
   const { access } = context;
   if (access.allows('Delete', 'Cluster', clusterName, 'ifAllowed')) return { request };
-  const mayDelete = (wanted: Wanted): boolean => {
+  const mayDelete = (wanted: TopicRef): boolean => {
     const name = wanted.name ?? context.topicName(wanted.topicId);
     return name === undefined || access.allows('Delete', 'Topic', name);
   };
-  const byState = divide(request.topics, mayDelete);
-  const byName = divide(request.topicNames, (name) => mayDelete({ name, topicId: zeroUuid }));
+  const byState = splitByAccess(request.topics, mayDelete);
+  const byName = splitByAccess(request.topicNames, (name) => mayDelete({ name, topicId: zeroUuid }));
   const names = byName.refused.map((name) => ({ name, topicId: zeroUuid }));
-  const results = [...byState.refused, ...names].map((wanted) => refuseDeletion(wanted, context));
+  const results = [...byState.refused, ...names].map((wanted) => deletionDenial(wanted, context));
   const complete = ({ responses = [], ...rest }: Init<DeleteTopicsResponse>) => ({
     ...rest,
     responses: [...responses, ...results],
@@ -146,7 +148,7 @@ export const checkDeleteTopics: Check<DeleteTopicsRequest, DeleteTopicsResponse>
   return { request: { ...request, topics: byState.allowed, topicNames: byName.allowed }, complete };
 };
 
-function refuseDeletion({ name, topicId }: Wanted, context: CheckContext): Init<DeletableTopicResult> {
+function deletionDenial({ name, topicId }: TopicRef, context: CheckContext): Init<DeletableTopicResult> {
   const found = name ?? context.topicName(topicId);
   const isTold = name !== null || (found !== undefined && context.access.allows('Describe', 'Topic', found));
   return { name: isTold ? (found ?? null) : null, topicId, errorCode: refused, errorMessage: errorMessage(refused) };

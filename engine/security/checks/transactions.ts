@@ -22,8 +22,8 @@ import type { WriteTxnMarkersResponse } from '../../protocol/generated/write-txn
 import type { Init } from '../../protocol/types.ts';
 import type { Access } from '../access.ts';
 import { clusterName } from '../acl-codes.ts';
-import { type Check, divide, eachTopic, inOrder } from './check.ts';
-import { committedName, refuseCommit } from './groups.ts';
+import { type Check, eachTopic, inOrder, splitByAccess } from './check.ts';
+import { committedName, denyCommit } from './groups.ts';
 
 const idRefused = errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -84,13 +84,13 @@ const commitIdsSince = 6;
 const checkCommittedTopics: Check<TxnOffsetCommitRequest, TxnOffsetCommitResponse> = eachTopic(
   'Read',
   committedName(commitIdsSince),
-  refuseCommit(commitIdsSince, topicRefused),
+  denyCommit(commitIdsSince, topicRefused),
 );
 
 export const checkTxnOffsetCommit: typeof checkCommittedTopics = (request, context) => {
   const { access } = context;
   const everywhere = (code: number) => {
-    const refuse = refuseCommit(commitIdsSince, code);
+    const refuse = denyCommit(commitIdsSince, code);
     return { response: { topics: request.topics.map((topic) => refuse(topic, context)) } };
   };
   if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return everywhere(idRefused);
@@ -123,7 +123,7 @@ export const checkDescribeTransactions: Check<DescribeTransactionsRequest, Descr
   request,
   { access },
 ) => {
-  const { allowed, refused } = divide(request.transactionalIds, (id) =>
+  const { allowed, refused } = splitByAccess(request.transactionalIds, (id) =>
     access.allows('Describe', 'TransactionalId', id),
   );
   const hidden = new Set(refused);

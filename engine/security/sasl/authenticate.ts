@@ -10,7 +10,7 @@ import { Writer } from '../../protocol/writer.ts';
 import { type SaslClient, SaslRejection } from './exchange.ts';
 
 /** Sends a request on the connection and resolves to the body of its response. */
-export type AskBroker = (apiKey: number, version: number, body: Uint8Array) => Promise<Uint8Array>;
+export type SendToBroker = (apiKey: number, version: number, body: Uint8Array) => Promise<Uint8Array>;
 
 const handshakeVersion = 1;
 /** The newest version that every broker since 2.2 supports. Older ones have version 0, whose sessions never expire. */
@@ -23,7 +23,11 @@ const maxMessages = 10;
  * Authenticates a new connection, or re-authenticates an existing one. Resolves to the length of the session; Infinity:
  * it lasts as long as the connection. Throws SaslRejection, and what `ask` throws.
  */
-export async function authenticate(ask: AskBroker, client: SaslClient, maxVersion = defaultVersion): Promise<number> {
+export async function authenticate(
+  ask: SendToBroker,
+  client: SaslClient,
+  maxVersion = defaultVersion,
+): Promise<number> {
   const authenticateVersion = Math.min(maxVersion, defaultVersion);
   await handshake(ask, client.mechanism);
   let message: Uint8Array | null = client.first();
@@ -42,7 +46,7 @@ export async function authenticate(ask: AskBroker, client: SaslClient, maxVersio
   return Number.POSITIVE_INFINITY;
 }
 
-async function handshake(ask: AskBroker, mechanism: string): Promise<void> {
+async function handshake(ask: SendToBroker, mechanism: string): Promise<void> {
   const writer = new Writer();
   encodeSaslHandshakeRequest(writer, { mechanism }, handshakeVersion);
   const body = await ask(apiKey.SaslHandshake, handshakeVersion, writer.toBytes());

@@ -19,9 +19,9 @@ export class StoredScramUsers implements ScramUsers {
   /** `delegation.token.secret.key`; null if there are no tokens. */
   private readonly tokenSecret: string | null;
   private readonly wallMs: () => number;
-  private readonly ofTokens = new Map<string, Promise<ScramCredential>>();
-  private models = new Map<ScramMechanism, ScramCredential>();
-  private modelsAsOf = -1;
+  private readonly tokenCredentials = new Map<string, Promise<ScramCredential>>();
+  private templates = new Map<ScramMechanism, ScramCredential>();
+  private templatesVersion = -1;
 
   constructor(records: CredentialRecords, digests: Digests, tokenSecret: string | null, wallMs: () => number) {
     this.records = records;
@@ -50,22 +50,22 @@ export class StoredScramUsers implements ScramUsers {
    * keys follow from the name and a secret that all nodes have: the credential of the first user in alphabetical order.
    */
   decoy(mechanism: ScramMechanism, name: string): ScramCredential {
-    const model = this.modelOf(mechanism);
+    const model = this.templateOf(mechanism);
     const { digest } = mechanism;
     const derive = (use: string): Uint8Array => this.digests.hmac(digest, model.serverKey, utf8(`${use} ${name}`));
     const salt = derive('salt').subarray(0, model.salt.length);
     return { salt, iterations: model.iterations, storedKey: derive('stored key'), serverKey: derive('server key') };
   }
 
-  private modelOf(mechanism: ScramMechanism): ScramCredential {
-    if (this.modelsAsOf !== this.records.changes) {
-      this.models = this.findModels();
-      this.modelsAsOf = this.records.changes;
+  private templateOf(mechanism: ScramMechanism): ScramCredential {
+    if (this.templatesVersion !== this.records.changes) {
+      this.templates = this.findTemplates();
+      this.templatesVersion = this.records.changes;
     }
-    return this.models.get(mechanism) ?? withoutUsers;
+    return this.templates.get(mechanism) ?? withoutUsers;
   }
 
-  private findModels(): Map<ScramMechanism, ScramCredential> {
+  private findTemplates(): Map<ScramMechanism, ScramCredential> {
     const first = new Map<ScramMechanism, UserScramCredentialRecord>();
     for (const record of this.records.allScram()) {
       const mechanism = scramMechanisms.find(({ number }) => number === record.mechanism);
@@ -78,15 +78,16 @@ export class StoredScramUsers implements ScramUsers {
   /** A token authenticates with its HMAC as the password. */
   private credentialOfToken(mechanism: ScramMechanism, id: string, secret: string): Promise<ScramCredential> {
     const key = `${mechanism.number}:${id}`;
-    const known = this.ofTokens.get(key);
+    const known = this.tokenCredentials.get(key);
     if (known !== undefined) return known;
     const password = toBase64(tokenHmac(this.digests, secret, id));
     const made = saltPassword(this.digests, mechanism, password, scramIterations.min).then((salted) =>
       scramCredential(this.digests, mechanism, salted),
     );
-    if (this.ofTokens.size >= rememberedTokens) this.ofTokens.delete(this.ofTokens.keys().next().value!);
-    this.ofTokens.set(key, made);
-    made.catch(() => this.ofTokens.delete(key));
+    if (this.tokenCredentials.size >= rememberedTokens)
+      this.tokenCredentials.delete(this.tokenCredentials.keys().next().value!);
+    this.tokenCredentials.set(key, made);
+    made.catch(() => this.tokenCredentials.delete(key));
     return made;
   }
 }

@@ -75,20 +75,20 @@ class Tokens {
 
   /** Null at the end. */
   next(): Token | null {
-    this.skipBlanks();
+    this.skipWhitespace();
     const first = this.text[this.at];
     if (first === undefined) return null;
     if (first === '"' || first === "'") return { kind: 'word', text: this.quoted(first) };
-    if (!isLetter(first)) {
+    if (!isWordCharacter(first)) {
       this.at++;
       return { kind: 'sign', text: first };
     }
     const start = this.at;
-    while (this.at < this.text.length && isLetter(this.text[this.at]!)) this.at++;
+    while (this.at < this.text.length && isWordCharacter(this.text[this.at]!)) this.at++;
     return { kind: 'word', text: this.text.slice(start, this.at) };
   }
 
-  private skipBlanks(): void {
+  private skipWhitespace(): void {
     for (; this.at < this.text.length; this.at++) {
       const letter = this.text[this.at]!;
       if (letter === '/') this.skipComment();
@@ -129,7 +129,7 @@ class Tokens {
   }
 }
 
-function isLetter(letter: string): boolean {
+function isWordCharacter(letter: string): boolean {
   const isNamed = letter === ';' || letter === '=' || letter === '/' || letter === '"' || letter === "'";
   const isOther = letter > '\x80' && letter < '\xa0';
   return letter > ' ' && !isNamed && !isOther;

@@ -71,7 +71,7 @@ export class SaslListeners {
     const enabled = new Map<string, Mechanism>();
     for (const name of own.list('sasl.enabled.mechanisms')) {
       const values = listenerValues(config, listenerName, name);
-      const start = this.starter(name, values);
+      const start = this.serverFactory(name, values);
       if (start !== undefined) enabled.set(name, { start, maxSessionMs: values.number('connections.max.reauth.ms') });
     }
     return {
@@ -85,7 +85,7 @@ export class SaslListeners {
   /**
    * Undefined if the settings are wrong. A node does not start with such settings, but a dynamic change may bring them.
    */
-  private starter(name: string, values: ConfigValues): (() => SaslServer) | undefined {
+  private serverFactory(name: string, values: ConfigValues): (() => SaslServer) | undefined {
     const { digests, users, kerberos } = this.options;
     const scram = scramMechanism(name);
     if (scram !== undefined) return () => new ScramServer(scram, users, digests);

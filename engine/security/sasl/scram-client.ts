@@ -24,7 +24,7 @@ export class ScramClient implements SaslClient {
   private readonly login: ScramLogin;
   private readonly digests: Digests;
   private readonly nonce: string;
-  private readonly bare: string;
+  private readonly clientFirstBare: string;
   /** The response that proves that the server knows the credential. */
   private expected: Uint8Array | null = null;
 
@@ -34,11 +34,11 @@ export class ScramClient implements SaslClient {
     this.login = login;
     this.digests = digests;
     this.nonce = toBase64(digests.randomBytes(nonceBytes));
-    this.bare = `n=${toSaslName(login.name)},r=${this.nonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
+    this.clientFirstBare = `n=${toSaslName(login.name)},r=${this.nonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
   }
 
   first(): Uint8Array {
-    return utf8(`${gs2Header}${this.bare}`);
+    return utf8(`${gs2Header}${this.clientFirstBare}`);
   }
 
   next(challenge: Uint8Array): null | Promise<Uint8Array> {
@@ -66,7 +66,7 @@ export class ScramClient implements SaslClient {
     }
     const { saltedPassword } = await saltPassword(digests, kind, login.password, iterations, salt);
     const withoutProof = `c=${toBase64(utf8(gs2Header))},r=${nonce}`;
-    const signed = utf8(`${this.bare},${serverFirst},${withoutProof}`);
+    const signed = utf8(`${this.clientFirstBare},${serverFirst},${withoutProof}`);
     const key = clientKey(digests, kind, saltedPassword);
     const signature = digests.hmac(kind.digest, digests.hash(kind.digest, key), signed);
     this.expected = digests.hmac(kind.digest, serverKey(digests, kind, saltedPassword), signed);

@@ -42,7 +42,7 @@ export class ScramServer implements SaslServer {
   private readonly mechanism: ScramMechanism;
   private readonly users: ScramUsers;
   private readonly digests: Digests;
-  private begun: ScramExchange | null = null;
+  private exchange: ScramExchange | null = null;
 
   constructor(mechanism: ScramMechanism, users: ScramUsers, digests: Digests) {
     this.mechanism = mechanism;
@@ -52,7 +52,7 @@ export class ScramServer implements SaslServer {
 
   next(message: Uint8Array): SaslStep | Promise<SaslStep> {
     const text = decodeUtf8(message, 0, message.length);
-    return this.begun === null ? this.begin(text) : this.finish(text, this.begun);
+    return this.exchange === null ? this.begin(text) : this.finish(text, this.exchange);
   }
 
   private begin(text: string): SaslStep | Promise<SaslStep> {
@@ -76,7 +76,7 @@ export class ScramServer implements SaslServer {
     }
     const nonce = `${first.nonce}${toBase64(this.digests.randomBytes(nonceBytes))}`;
     const serverFirst = `r=${nonce},s=${toBase64(credential.salt)},i=${credential.iterations}`;
-    this.begun = { first, serverFirst, nonce, credential, session: found?.session };
+    this.exchange = { first, serverFirst, nonce, credential, session: found?.session };
     return { kind: 'challenge', bytes: utf8(serverFirst) };
   }
 

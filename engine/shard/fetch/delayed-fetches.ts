@@ -34,13 +34,13 @@ class DelayedFetch implements RoundOwner, StartedFetch {
   isFirstRound = true;
   isDue: boolean;
   isCancelled = false;
-  private readonly all: DelayedFetches;
+  private readonly delayedFetches: DelayedFetches;
   private state: 'visiting' | 'waiting' | 'queued' | 'done' = 'visiting';
   private isWoken = false;
   private timer: Timer | undefined;
 
   constructor(all: DelayedFetches, call: FetchCall, subscription: Subscription) {
-    this.all = all;
+    this.delayedFetches = all;
     this.call = call;
     this.subscription = subscription;
     this.isDue = call.maxWaitMs <= 0;
@@ -60,12 +60,12 @@ class DelayedFetch implements RoundOwner, StartedFetch {
     this.isWoken = true;
     if (this.state !== 'waiting') return;
     this.state = 'queued';
-    this.all.enqueue(this);
+    this.delayedFetches.enqueue(this);
   }
 
   nextRound(): void {
     if (this.state !== 'queued') return;
-    const { router, waiters } = this.all.options;
+    const { router, waiters } = this.delayedFetches.options;
     this.state = 'visiting';
     this.isWoken = false;
     if (router.visit(this)) return;
@@ -75,11 +75,11 @@ class DelayedFetch implements RoundOwner, StartedFetch {
 
   onRoundEnded(outcome: FetchRoundOutcome): void {
     assert(this.state === 'visiting', 'fetch: only a round that has begun can end');
-    const { clock } = this.all.options;
+    const { clock } = this.delayedFetches.options;
     if (outcome === 'complete' || this.isCancelled) this.finish();
     else if (outcome === 'handedOff') {
       this.state = 'queued';
-      clock.schedule(handoffLimits.retryMs, () => this.all.enqueue(this));
+      clock.schedule(handoffLimits.retryMs, () => this.delayedFetches.enqueue(this));
     } else {
       this.state = 'waiting';
       this.isFirstRound = false;
@@ -93,7 +93,7 @@ class DelayedFetch implements RoundOwner, StartedFetch {
     this.state = 'done';
     this.timer?.cancel();
     this.subscription.fetch = undefined;
-    this.all.size -= 1;
+    this.delayedFetches.size -= 1;
   }
 
   private finish(): void {

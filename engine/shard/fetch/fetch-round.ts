@@ -50,7 +50,7 @@ export class FetchPart {
   /** The current step has to ask the owner, or waits for its response. */
   isBusy = false;
   /** The owner has been asked in an earlier step. */
-  wasAsked = false;
+  wasRequested = false;
   /** A copy of the batch that was too large for any of the owner's chunks. */
   oversize: Uint8Array | undefined = undefined;
 
@@ -103,7 +103,7 @@ export class FetchRound {
 
   probe(): FetchStep {
     this.state = 'probing';
-    return this.ask('probe', false);
+    return this.beginStep('probe', false);
   }
 
   /**
@@ -120,13 +120,13 @@ export class FetchRound {
   readAtOnce(first: FetchPartition): FetchStep {
     this.state = 'readingAtOnce';
     allocateBudgets(this, first);
-    return this.ask('read', false);
+    return this.beginStep('read', false);
   }
 
   /** An owner has responded, or has died. `isStarved`: it had no memory for something that was to be read. */
   onResponse(part: FetchPart, isStarved: boolean): FetchStep {
     part.isBusy = false;
-    part.wasAsked = true;
+    part.wasRequested = true;
     this.isStarved ||= isStarved;
     this.outstanding -= 1;
     return this.outstanding > 0 ? 'none' : this.afterStep();
@@ -184,16 +184,16 @@ export class FetchRound {
 
   private requestSizes(state: 'weighing' | 'sizing'): FetchStep {
     this.state = state;
-    return this.ask('sizes', true);
+    return this.beginStep('sizes', true);
   }
 
   private readWithinBudgets(): FetchStep {
     this.state = 'reading';
     allocateBudgets(this);
-    return this.ask('read', true);
+    return this.beginStep('read', true);
   }
 
-  private ask(step: FetchStep, onlyReadable: boolean): FetchStep {
+  private beginStep(step: FetchStep, onlyReadable: boolean): FetchStep {
     for (const part of this.parts) {
       part.isBusy = !part.isDead && (!onlyReadable || part.readable > 0);
       if (part.isBusy) this.outstanding += 1;

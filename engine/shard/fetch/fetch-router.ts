@@ -88,7 +88,7 @@ export class FetchRouter {
       targets.push(target);
     }
     if (isLocal && targets.length > 0) round.parts.push(this.localPart(round, targets));
-    else if (!isLocal && !this.divide(round)) return false;
+    else if (!isLocal && !this.splitByOwner(round)) return false;
     for (const target of targets) target.hasChanged = false;
     for (const part of round.parts) writeEntries(part);
     const first = isLocal || !round.mayReadAtOnce ? undefined : this.firstWithRecords(targets, reader);
@@ -120,16 +120,16 @@ export class FetchRouter {
     if (step === 'none') return;
     if (step === 'complete' || step === 'notEnough') this.finish(round, step);
     else if (step === 'retryLater') this.retryLater(round);
-    else if (round.parts.length === 1) this.ask(round.parts[0], step);
+    else if (round.parts.length === 1) this.requestStep(round.parts[0], step);
     // Filter first: a synchronous response to the last request starts the next step, which marks other parts as busy.
-    else for (const part of round.parts.filter(({ isBusy }) => isBusy)) this.ask(part, step);
+    else for (const part of round.parts.filter(({ isBusy }) => isBusy)) this.requestStep(part, step);
   }
 
   private retryLater(round: FetchRound): void {
     this.clock.schedule(limits.starvedFetchMs, () => this.perform(round, round.retry()));
   }
 
-  private ask(part: FetchPart, step: OwnerStep): void {
+  private requestStep(part: FetchPart, step: OwnerStep): void {
     const { local, link } = part;
     if (local === undefined) {
       this.send(part, link!, step);
@@ -142,7 +142,7 @@ export class FetchRouter {
     };
     if (step === 'sizes') local.lookUpSizes(done);
     else if (step === 'probe') local.probe(isNewRequest(part), done);
-    else if (part.wasAsked) local.read(done);
+    else if (part.wasRequested) local.read(done);
     else local.probe(isNewRequest(part), () => local.read(done));
   }
 
@@ -151,7 +151,7 @@ export class FetchRouter {
       this.onResponse(part, false);
       return;
     }
-    if (!link.takesFetch) {
+    if (!link.canSendFetch) {
       // No credit is available, so retry in a later turn.
       this.clock.schedule(1, () => this.send(part, link, step));
       return;
@@ -234,7 +234,7 @@ export class FetchRouter {
   }
 
   /** Divides a round into its parts. False: a credit or memory is missing. */
-  private divide(round: FetchRound): boolean {
+  private splitByOwner(round: FetchRound): boolean {
     const latest = new Map<ThreadIndex, FetchPartition[]>();
     const divided: FetchPartition[][] = [];
     for (const target of round.targets) {
@@ -280,7 +280,7 @@ export class FetchRouter {
 
   private remotePart(round: FetchRound, targets: readonly FetchPartition[]): FetchPart | undefined {
     const link = this.mesh.link(targets[0].shard);
-    if (!link.takesFetch) return undefined;
+    if (!link.canSendFetch) return undefined;
     const list = this.memory.allocateList(targets.length * fetchEntryWords * 4, round.call.reader.replicaId >= 0);
     if (list === noChunk) return undefined;
     const part = new FetchPart(round, targets, this.mesh.arenaWords, this.mesh.arena.offsetOf(list) >> 2);
@@ -306,6 +306,6 @@ export class FetchRouter {
 }
 
 /** Whether this is the owner's first message about a request that has not waited yet. */
-function isNewRequest({ round, wasAsked }: FetchPart): boolean {
-  return round.fetch.isFirstRound && !wasAsked;
+function isNewRequest({ round, wasRequested }: FetchPart): boolean {
+  return round.fetch.isFirstRound && !wasRequested;
 }

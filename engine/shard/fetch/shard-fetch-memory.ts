@@ -43,7 +43,7 @@ export class ShardFetchMemory implements FetchMemory {
   }
 
   get shareBytes(): number {
-    return this.shortage.isNow ? 0 : this.arena.availableBytes(arenaClass.fetch) * limits.responseShareOfMemory;
+    return this.shortage.isActive ? 0 : this.arena.availableBytes(arenaClass.fetch) * limits.responseShareOfMemory;
   }
 
   allocate(minBytes: number, isFromFollower: boolean): number {

@@ -4,7 +4,7 @@ import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 
-interface Known {
+interface CachedTopic {
   /** The version in which the topic was last checked. */
   version: Offset;
   readonly topic: GroupTopic;
@@ -21,7 +21,7 @@ export class ShardTopics implements GroupTopics {
   newestTopicVersion: Offset = 0;
   private readonly metadata: SharedMetadata;
   private readonly cluster: () => ClusterView;
-  private readonly known = new Map<string, Known>();
+  private readonly cache = new Map<string, CachedTopic>();
   private rackOf: ReadonlyMap<NodeId, string> | null = null;
   private readonly racks = new Map<string, Racks>();
 
@@ -42,11 +42,11 @@ export class ShardTopics implements GroupTopics {
   }
 
   find(name: string): GroupTopic | null {
-    const known = this.known.get(name);
+    const known = this.cache.get(name);
     if (known?.version === this.version) return known.topic;
     const row = this.metadata.topics.findByNameString(name);
     if (row < 0) {
-      this.known.delete(name);
+      this.cache.delete(name);
       return null;
     }
     const topicId = this.metadata.topics.idOf(row);
@@ -61,7 +61,7 @@ export class ShardTopics implements GroupTopics {
       partitions: racks.length,
       replicaRacks: (partition) => racks[partition]!,
     };
-    this.known.set(name, { version: this.version, topic, racks });
+    this.cache.set(name, { version: this.version, topic, racks });
     return topic;
   }
 
@@ -80,11 +80,11 @@ export class ShardTopics implements GroupTopics {
     if (rackOf.size === 0) return new Array<Racks>(count).fill(noRacks);
     return Array.from({ length: count }, (_, partition) => {
       const replicas = partitions.replicas(topics.partitionRow(row, partition));
-      return this.shared(replicas.flatMap((node) => rackOf.get(node) ?? []));
+      return this.intern(replicas.flatMap((node) => rackOf.get(node) ?? []));
     });
   }
 
-  private shared(list: readonly string[]): Racks {
+  private intern(list: readonly string[]): Racks {
     if (list.length === 0) return noRacks;
     const key = JSON.stringify(list);
     let racks = this.racks.get(key);

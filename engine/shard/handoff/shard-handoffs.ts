@@ -9,10 +9,10 @@ import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import { type Flow, type HandoffCommand, type HandoffReport, noConnection, noSlot } from './handoff-messages.ts';
-import { PlacedRequests, type PlacedRequestsOptions } from './placed-requests.ts';
+import { RoutedRequests, type RoutedRequestsOptions } from './routed-requests.ts';
 import { SlotRelease } from './slot-release.ts';
 
-export interface ShardHandoffsOptions extends Pick<PlacedRequestsOptions, 'respondLocally'> {
+export interface ShardHandoffsOptions extends Pick<RoutedRequestsOptions, 'respondLocally'> {
   readonly self: ThreadIndex;
   readonly nodeId: number;
   readonly clock: Clock;
@@ -24,13 +24,13 @@ export interface ShardHandoffsOptions extends Pick<PlacedRequestsOptions, 'respo
 
 /** A shard's part in handoffs: it carries out the coordinator's commands. */
 export class ShardHandoffs {
-  readonly requests: PlacedRequests;
+  readonly requests: RoutedRequests;
   readonly sample = new TrafficSample();
   private readonly options: ShardHandoffsOptions;
 
   constructor(options: ShardHandoffsOptions) {
     this.options = options;
-    this.requests = new PlacedRequests({ ...options, placement: options.replicas.metadata.placement });
+    this.requests = new RoutedRequests({ ...options, placement: options.replicas.metadata.placement });
   }
 
   handleCommand(command: HandoffCommand, report: (report: HandoffReport) => void): void {

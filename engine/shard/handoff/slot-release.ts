@@ -57,18 +57,18 @@ export class SlotRelease {
     const shards = this.behindBarrier;
     for (let shard = 0; shard < shards; shard++) {
       requests.ask(shard, { kind: 'barrier' } satisfies BarrierRequest, (passed) => {
-        if (passed === true && --this.behindBarrier === 0) this.look();
+        if (passed === true && --this.behindBarrier === 0) this.checkSlots();
       });
     }
     this.poll();
   }
 
   private poll(): void {
-    this.look();
+    this.checkSlots();
     if (this.draining.size > 0) this.options.clock.schedule(handoffLimits.retryMs, () => this.poll());
   }
 
-  private look(): void {
+  private checkSlots(): void {
     const { clock, replicas, self } = this.options;
     const nowMs = clock.monotonicMs();
     const busy = this.options.busySlots();

@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { Slices } from '../../base/slices.ts';
 import { type GroupPosition, type GroupPositions, type LagReport, lagAt } from '../../metrics/lag.ts';
-import { positionsPerRequest, type ReadPosition, type Unread } from '../../protocol/unread-times.ts';
+import { positionsPerRequest, type ReadPosition, type UnreadInfo } from '../../protocol/unread-times.ts';
 import type { UnreadResponse } from './local-unread.ts';
 
 /** A group whose positions are read only if there is room for them. */
@@ -34,7 +34,7 @@ export const reportLifeMs = 1000;
 /** Each sample repeats the id of its group, so groups with longer ids are left out. */
 export const longestGroupId = 500;
 
-interface Gathered {
+interface GatheredPositions {
   readonly groups: readonly GroupPositions[];
   readonly byLeader: ReadonlyMap<NodeId, readonly GroupPosition[]>;
   readonly leftOut: number;
@@ -60,7 +60,7 @@ export class ConsumerLagFinder {
    * A group that exceeds the limit is omitted entirely, so that no total is understated. A group without positions
    * counts as one position.
    */
-  private *gather(): Generator<void, Gathered> {
+  private *gather(): Generator<void, GatheredPositions> {
     const groups: GroupPositions[] = [];
     const byLeader = new Map<NodeId, GroupPosition[]>();
     let room = this.options.maxPositions;
@@ -82,9 +82,9 @@ export class ConsumerLagFinder {
     return { groups, byLeader, leftOut };
   }
 
-  private askLeaders(gathered: Gathered): void {
+  private askLeaders(gathered: GatheredPositions): void {
     const { clock, ask } = this.options;
-    const found = new Map<GroupPosition, Unread>();
+    const found = new Map<GroupPosition, UnreadInfo>();
     let left = gathered.byLeader.size;
     const end = (): void => {
       left = 0;
@@ -109,7 +109,7 @@ export class ConsumerLagFinder {
     }
   }
 
-  private report({ groups, leftOut }: Gathered, found: ReadonlyMap<GroupPosition, Unread>): void {
+  private report({ groups, leftOut }: GatheredPositions, found: ReadonlyMap<GroupPosition, UnreadInfo>): void {
     const { clock } = this.options;
     const wallMs = clock.wallMs();
     const lags = groups.map((group) => ({

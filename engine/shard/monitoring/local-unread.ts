@@ -4,12 +4,12 @@ import { repeat } from '../../base/repeat.ts';
 import { type PartitionRuntime, unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { type ReadPosition, type Unread, unreadTime } from '../../protocol/unread-times.ts';
+import { type ReadPosition, type UnreadInfo, unreadTime } from '../../protocol/unread-times.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 
 /** The end offset and the timestamp of the first unread record, or an error code. */
-export type UnreadResponse = Unread | number;
+export type UnreadResponse = UnreadInfo | number;
 type ResponseCallback = (responses: readonly UnreadResponse[]) => void;
 
 interface Owner {

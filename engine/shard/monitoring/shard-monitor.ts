@@ -8,7 +8,7 @@ import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import { scalarCell } from '../../metrics/cell-layout.ts';
-import { totalsOf, wholeGroups } from '../../metrics/lag.ts';
+import { mergeGroups, totalsOf } from '../../metrics/lag.ts';
 import type { BrokerLoad, DelayedRecords, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
@@ -48,7 +48,7 @@ const countingMs = 15 * 60_000;
 const positionsOfNode = 200_000;
 const pushedBytesPerSecond = 4 * 1024 * 1024;
 
-interface Counting {
+interface LoadBaseline {
   readonly sinceMs: number;
   readonly busyMs: number;
   readonly requests: number;
@@ -65,8 +65,8 @@ export class ShardMonitor implements MonitoringServices {
   private readonly environment: ShardEnvironment;
   /** Dedicated connections, so that transaction markers never wait for another broker's disk. */
   private readonly calls: BrokerCalls | undefined;
-  private counting: Counting | undefined;
-  private countingEnd: Timer | undefined;
+  private baseline: LoadBaseline | undefined;
+  private countingTimer: Timer | undefined;
 
   constructor(shard: MonitoredShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
     this.shard = shard;
@@ -99,7 +99,7 @@ export class ShardMonitor implements MonitoringServices {
     else this.shard.tier.status(onResponse);
   }
 
-  unreadHere(positions: readonly ReadPosition[], onResponse: (responses: readonly UnreadResponse[]) => void): void {
+  localUnread(positions: readonly ReadPosition[], onResponse: (responses: readonly UnreadResponse[]) => void): void {
     const { metadata, requests } = this.shard;
     askOwnersOf(
       positions,
@@ -115,12 +115,12 @@ export class ShardMonitor implements MonitoringServices {
     const owner = { nodeId: start.nodeId, metadata, replicas: this.shard.replicas };
     if (request.about === 'unread') findUnread(request.positions, owner, slices.walk(), respond);
     else if (request.withGroups)
-      this.lag.find(({ groups }) => slices.run(this.ownLoad(wholeGroups(groups).map(totalsOf)), respond));
+      this.lag.find(({ groups }) => slices.run(this.ownLoad(mergeGroups(groups).map(totalsOf)), respond));
     else slices.run(this.ownLoad([]), respond);
   }
 
   close(): void {
-    this.countingEnd?.cancel();
+    this.countingTimer?.cancel();
     this.calls?.close();
   }
 
@@ -132,11 +132,11 @@ export class ShardMonitor implements MonitoringServices {
     const busyMs = environment.loopTimes?.().busyMs ?? 0;
     const requests = cells[scalarCell.requests]!;
     const traffic = (this.traffic ??= new TrafficCounts());
-    const begun = (this.counting ??= { sinceMs: atMs, busyMs, requests });
-    this.countingEnd?.cancel();
-    this.countingEnd = environment.clock.schedule(countingMs, () => {
+    const begun = (this.baseline ??= { sinceMs: atMs, busyMs, requests });
+    this.countingTimer?.cancel();
+    this.countingTimer = environment.clock.schedule(countingMs, () => {
       this.traffic = undefined;
-      this.counting = undefined;
+      this.baseline = undefined;
     });
     return {
       sinceMs: begun.sinceMs,
@@ -188,7 +188,7 @@ export class ShardMonitor implements MonitoringServices {
         return row < 0 ? -1 : partitions.leader(row);
       },
       ask: (leader, positions, onResponse) => {
-        if (leader === start.nodeId || this.calls === undefined) this.unreadHere(positions, onResponse);
+        if (leader === start.nodeId || this.calls === undefined) this.localUnread(positions, onResponse);
         else askLeader(this.calls, leader, positions, onResponse);
       },
     });

@@ -42,7 +42,7 @@ export class BrokerConnection implements LeaderConnection {
   /** The timeout of the last request. */
   private timeoutMs = 0;
   /** Set once a request has been sent to end the waiting fetch. Its response will reuse the same buffer. */
-  private isHurried = false;
+  private isInterrupting = false;
 
   constructor(options: BrokerConnectionOptions, leader: NodeId, use: ConnectionUse) {
     this.options = options;
@@ -69,7 +69,7 @@ export class BrokerConnection implements LeaderConnection {
     this.host = host;
     this.port = port;
     this.timeoutMs = timeoutMs;
-    this.isHurried = false;
+    this.isInterrupting = false;
     this.client ??= new RpcClient({
       connect: (events, connected) => connect(host, port, events, connected),
       clock,
@@ -80,15 +80,15 @@ export class BrokerConnection implements LeaderConnection {
       host,
     });
     this.client.send(apiKey, version, body, timeoutMs, (response) => {
-      onResponse(this.isHurried && response !== null ? new Uint8Array(response) : response);
+      onResponse(this.isInterrupting && response !== null ? new Uint8Array(response) : response);
     });
   }
 
   /** Any subsequent request ends a follower's waiting fetch, so this sends the cheapest one. */
   completeEarly(): boolean {
     if (this.client === undefined || this.use.canInterruptFetch?.() !== true) return false;
-    if (!this.isHurried) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});
-    this.isHurried = true;
+    if (!this.isInterrupting) this.client.send(keys.ApiVersions, 0, emptyBytes, this.timeoutMs, () => {});
+    this.isInterrupting = true;
     return true;
   }
 

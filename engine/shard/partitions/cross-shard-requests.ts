@@ -10,7 +10,7 @@ import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 export type Responder = (request: ShardRequest, respond: (response: unknown) => void) => (() => void) | undefined;
 
 /** Cancels a request, so that its response is no longer awaited. */
-export interface Asked {
+export interface PendingShardRequest {
   cancel(): void;
 }
 
@@ -36,10 +36,10 @@ export class ShardRequests {
     thread: ThreadIndex,
     request: Request,
     onResponse: (response: ShardResponse<Request> | undefined) => void,
-  ): Asked {
+  ): PendingShardRequest {
     // A control message has no type, so both ends rely on `ShardResponse`.
     const responded = onResponse as (response: unknown) => void;
-    if (thread === this.mesh.self) return this.askHere(request, responded);
+    if (thread === this.mesh.self) return this.requestLocally(request, responded);
     const id = this.nextId;
     this.nextId += 1;
     this.waiting.set(id, { thread, onResponse: responded });
@@ -97,7 +97,7 @@ export class ShardRequests {
     }
   }
 
-  private askHere(request: ShardRequest, onResponse: (response: unknown) => void): Asked {
+  private requestLocally(request: ShardRequest, onResponse: (response: unknown) => void): PendingShardRequest {
     let isOver = false;
     const cancel = this.responder(request, (response) => {
       if (isOver) return;

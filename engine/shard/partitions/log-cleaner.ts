@@ -132,10 +132,10 @@ export class LogCleaner {
 
   private check(): void {
     this.isChecking = true;
-    this.options.slices.run(this.compactedRows(), (rows) => this.checkLog(rows));
+    this.options.slices.run(this.compactedRows(), (rows) => this.checkLogs(rows));
   }
 
-  private checkLog(rows: readonly PartitionRow[]): void {
+  private checkLogs(rows: readonly PartitionRow[]): void {
     const { clock } = this.options;
     const candidates: Candidate[] = [];
     const visit = (partition: Partition, next: () => void): void => {
@@ -146,7 +146,7 @@ export class LogCleaner {
             { err: error, partition: partition.name },
             'a log could not be checked for cleaning',
           );
-        else this.note(partition, plan, candidates);
+        else this.recordPlan(partition, plan, candidates);
         next();
       });
     };
@@ -173,7 +173,7 @@ export class LogCleaner {
     this.isBeginning = false;
   }
 
-  private note(partition: Partition, plan: CleaningPlan, candidates: Candidate[]): void {
+  private recordPlan(partition: Partition, plan: CleaningPlan, candidates: Candidate[]): void {
     const { row, topicGeneration } = partition.identity;
     const { isDue, dirtyRatio, nextCheckMs } = plan;
     if (isDue) candidates.push({ row, topicGeneration, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });

@@ -6,13 +6,13 @@ import type { LogDirectoryView } from '../../broker/services.ts';
 import type { LogDirectory } from '../../replica/log-directory.ts';
 
 /** Asks for the size and free space of the volume that holds a path; undefined if that fails. */
-export type AskVolumeSpace = (path: string, onResponse: (space: VolumeSpace | undefined) => void) => void;
+export type GetVolumeSpace = (path: string, onResponse: (space: VolumeSpace | undefined) => void) => void;
 
 /** The directory-level fields of a DescribeLogDirs response. */
 export function viewLogDirectories(
   directories: readonly LogDirectory[],
   ids: readonly (DirectoryId | undefined)[],
-  askSpace: AskVolumeSpace | undefined,
+  askSpace: GetVolumeSpace | undefined,
   onResponse: (directories: readonly LogDirectoryView[]) => void,
 ): void {
   const views: LogDirectoryView[] = new Array(directories.length);

@@ -74,7 +74,7 @@ export class LogMemory {
 
   private report(): void {
     const { producers, metrics } = this;
-    if (producers.refusedCount > 0 && producers.nowSeconds >= this.nextWarningSeconds) {
+    if (producers.rejectedCount > 0 && producers.nowSeconds >= this.nextWarningSeconds) {
       this.nextWarningSeconds = producers.nowSeconds + warnSeconds;
       this.environment.logger.warn(
         { entries: this.gauges.producerEntries, bytes: this.gauges.producerBytes },
@@ -82,9 +82,9 @@ export class LogMemory {
       );
     }
     metrics.add('evictedProducers', producers.evictedCount);
-    metrics.add('refusedProducers', producers.refusedCount);
+    metrics.add('refusedProducers', producers.rejectedCount);
     producers.evictedCount = 0;
-    producers.refusedCount = 0;
+    producers.rejectedCount = 0;
   }
 
   /** Publishes this shard's memory, and compares the node's with the budget. */

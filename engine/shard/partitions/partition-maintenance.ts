@@ -149,7 +149,7 @@ export class PartitionMaintenance {
     if (now >= this.nextRetentionMs && !this.isWalking) {
       this.nextRetentionMs = now + this.config.number('log.retention.check.interval.ms');
       this.isWalking = true;
-      this.slices.run(this.retain());
+      this.slices.run(this.runRetention());
     }
     if (this.isChecking) return;
     this.isChecking = true;
@@ -226,7 +226,7 @@ export class PartitionMaintenance {
   }
 
   /** Logs that are not open are opened only when their oldest segment may be due. */
-  private *retain(): Generator<void> {
+  private *runRetention(): Generator<void> {
     const { runtime } = this.replicas.metadata;
     const wallMs = this.clock.wallMs();
     const looksAtAll = this.isPlanStale;
@@ -280,8 +280,8 @@ export class PartitionMaintenance {
     const closed = countdown(1, () => this.clock.schedule(0, () => this.slices.run(this.closeIdle(now))));
     for (const partition of this.replicas.live()) {
       yield;
-      const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
-      if (isUsed || !partition.isIdle || !partition.isOnline) continue;
+      const assertProgress = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
+      if (assertProgress || !partition.isIdle || !partition.isOnline) continue;
       const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.sleepState.wasNeeded;
       closed.add();
       if (!this.replicas.dropIdle(partition, closed)) {

@@ -22,7 +22,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   canInterruptFetch(leader: NodeId): boolean;
 }
 
-interface Following {
+interface FollowedAssignment {
   readonly leader: NodeId;
   readonly isInIsr: boolean;
   readonly log: FollowedPartition;
@@ -43,8 +43,8 @@ interface Following {
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
   private readonly fetchers = new Map<string, Fetcher>();
-  private readonly places = new FetcherAssignments();
-  private readonly following = new Map<PartitionRow, Following>();
+  private readonly assignments = new FetcherAssignments();
+  private readonly following = new Map<PartitionRow, FollowedAssignment>();
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
@@ -83,7 +83,7 @@ export class ReplicaFetchers implements Followers {
     const isSame = known?.log.partition === partition && known.log.leaderEpoch === leaderEpoch && known.group === group;
     if (isSame || this.isClosed) return;
     this.remove(row);
-    const place = group === undefined ? -1 : this.places.take(group);
+    const place = group === undefined ? -1 : this.assignments.take(group);
     // A leader that has lost records soon removes its followers from the ISR, which must not allow them to
     // truncate.
     const hasRefused = known?.leader === leader && known.log.hasRefusedTruncation;
@@ -94,7 +94,7 @@ export class ReplicaFetchers implements Followers {
       onLag: this.onLag,
     });
     log.hasRefusedTruncation = hasRefused;
-    const following: Following = { leader, isInIsr, log, group, place, fetcherKey: undefined };
+    const following: FollowedAssignment = { leader, isInIsr, log, group, place, fetcherKey: undefined };
     this.following.set(row, following);
     if (group === undefined) return;
     const { topicId, topic, partition: number } = partition.identity;
@@ -148,7 +148,7 @@ export class ReplicaFetchers implements Followers {
     const { log, group, place, fetcherKey: key } = known;
     log.end();
     if (group === undefined) return;
-    this.places.release(group, place);
+    this.assignments.release(group, place);
     if (key === undefined) return;
     this.fetchers.get(key)?.remove(row);
     this.scheduleWake(key);

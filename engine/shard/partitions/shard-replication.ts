@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { loggerOf } from '../../base/logger.ts';
-import { PartitionLines } from '../../base/partition-lines.ts';
+import { PartitionLogBatcher } from '../../base/partition-log-batcher.ts';
 import type { Slices } from '../../base/slices.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import { brokerEpochOf } from '../../metadata/queries/broker-epoch.ts';
@@ -45,21 +45,21 @@ class ClusterBrokers implements BrokerStates {
   }
 
   activeEpoch(id: NodeId): number | undefined {
-    this.look();
+    this.refresh();
     return this.active.get(id);
   }
 
   isAlive(id: NodeId): boolean {
-    this.look();
+    this.refresh();
     return this.alive.has(id);
   }
 
   rackOf(id: NodeId): number {
-    this.look();
+    this.refresh();
     return this.racks.get(id) ?? 0;
   }
 
-  private look(): void {
+  private refresh(): void {
     const { brokers } = this.cluster();
     if (brokers !== this.seen) {
       this.seen = brokers;
@@ -111,7 +111,7 @@ export class ShardReplication {
       countReplicated: (bytes) => metrics.add('copiedBytes', bytes),
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
       countLoss: (what) => metrics.add(what, 1),
-      lines: new PartitionLines(loggerOf(logger, 'state.change.logger'), clock),
+      lines: new PartitionLogBatcher(loggerOf(logger, 'state.change.logger'), clock),
     };
     if (connect === undefined) return;
     // None of these properties is dynamic.

@@ -70,7 +70,7 @@ export class ProduceInPieces {
   /** Sends a whole piece, or its first entry. False: nothing can be sent now. */
   private sendSome(piece: Piece, send: SendPiece): boolean {
     const link = this.mesh.link(piece.thread);
-    if (!link.takesProduce) return false;
+    if (!link.canSendProduce) return false;
     if (this.sendInChunk(piece, link, send)) return true;
     return this.call.chunk === noChunk ? this.sendOversize(piece, link, send) : this.sendInPlace(piece, link, send);
   }

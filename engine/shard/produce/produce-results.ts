@@ -100,14 +100,14 @@ export class OneResult extends PeerResults implements AppendSink {
 export class ManyResults extends PeerResults implements AppendSink {
   private readonly base: number;
   private unwritten: number;
-  private left: number;
+  private remaining: number;
   private details: ProduceDetails | undefined;
 
   constructor(sender: ResultSender, link: Link, token: number, base: number, count: number) {
     super(sender, link, token);
     this.base = base;
     this.unwritten = count;
-    this.left = count;
+    this.remaining = count;
   }
 
   written(tag: number, baseOffset: number, timeMs: number, code = 0): void {
@@ -130,8 +130,8 @@ export class ManyResults extends PeerResults implements AppendSink {
       this.details ??= new ProduceDetails();
       this.details.set(tag, detail);
     }
-    this.left -= 1;
-    const isLast = this.left === 0;
+    this.remaining -= 1;
+    const isLast = this.remaining === 0;
     if (!wasWritten && !isLast) {
       this.written(tag, baseOffset, timeMs, code);
       return;

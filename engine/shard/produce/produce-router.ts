@@ -94,7 +94,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
         index,
         call.timeoutMs,
       );
-      takeVerification(append, words, at);
+      readVerification(append, words, at);
       this.local.append(words[at + produceEntry.row]!, words[at + produceEntry.topicGeneration]!, append);
     }
     return true;
@@ -145,7 +145,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
 
   /** All or nothing: chunks and credits are taken before the first descriptor is written. */
   private send(call: ProduceCall, remote: ReadonlyMap<ThreadIndex, readonly number[]>): boolean {
-    for (const shard of remote.keys()) if (!this.mesh.link(shard).takesProduce) return false;
+    for (const shard of remote.keys()) if (!this.mesh.link(shard).canSendProduce) return false;
     const lists = this.listsFor(call, remote);
     if (lists === undefined) {
       this.inPieces = new ProduceInPieces(this.mesh, call, remote);
@@ -228,7 +228,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
       0,
       words[position + produceWord.timeoutMs]!,
     );
-    takeVerification(append, words, entry);
+    readVerification(append, words, entry);
     this.local.append(words[entry + produceEntry.row]!, words[entry + produceEntry.topicGeneration]!, append);
   }
 
@@ -251,7 +251,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
         index,
         timeoutMs,
       );
-      takeVerification(append, listWords, at);
+      readVerification(append, listWords, at);
       this.local.append(listWords[at + produceEntry.row]!, listWords[at + produceEntry.topicGeneration]!, append);
     }
   }
@@ -324,7 +324,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 }
 
-function takeVerification(append: Append, words: Int32Array | readonly number[], at: number): void {
+function readVerification(append: Append, words: Int32Array | readonly number[], at: number): void {
   append.transactionVersion = words[at + produceEntry.transactionVersion]!;
   append.verifiedAtMs = getTime(words, at + produceEntry.verifiedAtMs);
   append.verificationError = words[at + produceEntry.verificationError];

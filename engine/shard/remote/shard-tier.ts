@@ -11,7 +11,7 @@ import type { TieredPartition } from '../../remote/segment-metadata.ts';
 import * as services from '../../remote/shard-services.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { PlacedRequests } from '../handoff/placed-requests.ts';
+import type { RoutedRequests } from '../handoff/routed-requests.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import { ShardReads } from './read/shard-reads.ts';
 
@@ -23,7 +23,7 @@ export interface ShardTierParts {
   readonly logger: Logger;
   readonly cluster: () => ClusterView;
   /** A getter, because the requests are created after the tier. */
-  readonly requests: () => PlacedRequests;
+  readonly requests: () => RoutedRequests;
 }
 
 const statusWaitMs = 10_000;
@@ -47,7 +47,7 @@ export class ShardTier {
     this.link = link;
     this.reads = new ShardReads(link, parts.clock, () => parts.config.effective.values);
     link.serve(services.survey, (_, reply) => parts.slices.run(this.survey(reply)));
-    this.serveOwned(services.look, (partition, reply) => this.look(partition, reply));
+    this.serveOwned(services.look, (partition, reply) => this.describeLog(partition, reply));
     link.serve(services.fatesOf, (partitions, reply) => {
       reply(null, { imageOffset: this.imageOffset, fates: partitions.map((each) => this.tieringStatusOf(each)) });
     });
@@ -55,24 +55,24 @@ export class ShardTier {
       this.inLeaderEpoch(term, (partition) => reply(null, partition && this.setTiered(partition, offset, epoch)));
     });
     this.serveOwned(services.nextSealed, (term, reply) => {
-      this.leading(term, (partition) => {
+      this.withLeader(term, (partition) => {
         if (partition === null) reply(null, null);
         else partition.log.sealedSegments().next(parts.clock.wallMs(), reply);
       });
     });
     this.serveOwned(services.confirm, ({ segment, ...term }, reply) => {
-      this.leading(term, (partition) => {
+      this.withLeader(term, (partition) => {
         reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
       });
     });
     this.serveOwned(services.suspectSegment, ({ baseOffset, ...term }, reply) => {
-      this.leading(term, (partition) => {
+      this.withLeader(term, (partition) => {
         partition?.readFailures.suspect(baseOffset);
         reply(null, partition !== null);
       });
     });
     this.serveOwned(services.recoverEpochs, ({ epochs, ...term }, reply) => {
-      this.leading(term, (partition) => {
+      this.withLeader(term, (partition) => {
         partition?.log.prependEpochs(epochs);
         if (partition !== null)
           parts.logger.warn({ partition: partition.name }, 'missing leader epochs were restored from tiered storage');
@@ -80,7 +80,7 @@ export class ShardTier {
       });
     });
     this.serveOwned(services.raiseLogStart, ({ offset, ...term }, reply) => {
-      this.leading(term, (partition) => {
+      this.withLeader(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);
         // There is no need to wait for followers: a new leader finds the log start offset in the catalog.
         else partition.deleteRecordsBefore(offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
@@ -192,11 +192,11 @@ export class ShardTier {
     this.open(term, (partition) => use(partition?.leaderEpoch === term.leaderEpoch ? partition : null));
   }
 
-  private leading(term: services.PartitionInEpoch, use: (partition: Partition | null) => void): void {
+  private withLeader(term: services.PartitionInEpoch, use: (partition: Partition | null) => void): void {
     this.inLeaderEpoch(term, (partition) => use(partition?.role === 'leader' ? partition : null));
   }
 
-  private look(name: TieredPartition, reply: LinkReply<services.LogView | null>): void {
+  private describeLog(name: TieredPartition, reply: LinkReply<services.LogView | null>): void {
     this.open(name, (partition) => {
       if (partition === null) return reply(null, null);
       const { epochs, logEndOffset, logStartOffset, localLogStartOffset } = partition.log;

@@ -34,7 +34,7 @@ interface StateRequest {
   readonly topics: readonly Topic<{ readonly partition: number }>[];
 }
 
-interface ResponseCallback
+interface PartitionResponse
   extends StateOutcome,
     Partial<Pick<StateResult, 'stateEpoch' | 'leaderEpoch' | 'deliveryCompleteCount'>> {
   readonly partition: number;
@@ -44,7 +44,7 @@ interface ResponseCallback
 
 const codecs: Record<
   StateStep['op'],
-  CallCodecs<StateRequest, { readonly results: readonly Topic<ResponseCallback>[] }>
+  CallCodecs<StateRequest, { readonly results: readonly Topic<PartitionResponse>[] }>
 > = {
   initialize: { ...initializeRequest, decode: initializeResponse },
   read: { ...readRequest, decode: readResponse },
@@ -93,7 +93,7 @@ function partitionOf(step: StateStep) {
   }
 }
 
-function resultOf(responded: ResponseCallback): StateResult {
+function resultOf(responded: PartitionResponse): StateResult {
   const {
     stateEpoch = 0,
     leaderEpoch = 0,

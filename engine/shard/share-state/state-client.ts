@@ -136,7 +136,7 @@ export class StateClient implements ShareStateService {
     )) {
       if (node === null) createTopic();
       if (node === null || node < 0) for (const queue of some) this.onResponse(queue, unavailable);
-      else if (node === nodeId) askHere(take(some), (results) => this.hasAllResponses(some, results));
+      else if (node === nodeId) askHere(takeSteps(some), (results) => this.onResponses(some, results));
       else
         for (const [name, same] of Map.groupBy(some, (queue) => requestName(node, queue)))
           this.request(node, name, same);
@@ -151,14 +151,14 @@ export class StateClient implements ShareStateService {
     }
     const later = queues.splice(stepsPerRequest);
     this.requests.set(name, later);
-    this.options.askBroker(node, take(queues), (results) => {
+    this.options.askBroker(node, takeSteps(queues), (results) => {
       this.requests.delete(name);
       for (const queue of later) this.send(queue);
-      this.hasAllResponses(queues, results);
+      this.onResponses(queues, results);
     });
   }
 
-  private hasAllResponses(queues: readonly CallQueue[], results: readonly StateResult[]): void {
+  private onResponses(queues: readonly CallQueue[], results: readonly StateResult[]): void {
     for (const [index, queue] of queues.entries()) this.onResponse(queue, results[index]!);
   }
 
@@ -187,7 +187,7 @@ function stepOf({ calls }: CallQueue): StateStep {
   return calls[0]!.step;
 }
 
-function take(queues: readonly CallQueue[]): StateStep[] {
+function takeSteps(queues: readonly CallQueue[]): StateStep[] {
   for (const queue of queues) queue.isSent = true;
   return queues.map(stepOf);
 }

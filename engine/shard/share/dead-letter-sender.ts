@@ -6,7 +6,7 @@ import { errorName } from '../../protocol/errors.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { storedLastOffset } from '../../protocol/records/old-batches.ts';
 import type { Partition } from '../../replica/partition.ts';
-import { deadLetter, type Letter, letterBytes, recordsIn } from '../../share-partition/dead-letters.ts';
+import { type DeadLetter, deadLetter, deadLetterBytes, recordsIn } from '../../share-partition/dead-letters.ts';
 import type { ShareSettings } from '../../share-partition/settings.ts';
 import type { DeadLetterRange, SharePartition } from '../../share-partition/share-partition.ts';
 import { recordState } from '../../share-partition/spans.ts';
@@ -120,7 +120,7 @@ export class DeadLetterSender {
   private writeCopies(topic: string, due: readonly DeadLetterRange[], bytes: Uint8Array, pageEnd: number): void {
     const { host, partition } = this.options;
     const wanted = new Set(offsetsOf(due, pageEnd).map(([offset]) => offset));
-    const copies = new Map<number, Letter>();
+    const copies = new Map<number, DeadLetter>();
     let copiedBytes = 0;
     let next = due[0]!.first;
     let at = 0;
@@ -131,7 +131,7 @@ export class DeadLetterSender {
       try {
         for (const [offset, record] of recordsIn(bytes, at, host.compression, (offset) => wanted.has(offset))) {
           copies.set(offset, record);
-          copiedBytes += letterBytes(record);
+          copiedBytes += deadLetterBytes(record);
         }
       } catch (error) {
         const fields = { err: error, partition: partition.name, offset: first };
@@ -146,18 +146,18 @@ export class DeadLetterSender {
     topic: string,
     due: readonly DeadLetterRange[],
     upTo: number,
-    copies: ReadonlyMap<number, Letter>,
+    copies: ReadonlyMap<number, DeadLetter>,
   ): void {
     assert(this.isSending && this.retry === undefined, 'dead letters: a write outside of a send');
     const { groupId, partition, records, host, resume } = this.options;
     const origin = { groupId, topic: partition.identity.topic, partition: partition.identity.partition };
     const maxBytes = host.deadLetters.maxBytes(topic);
-    const letters: Letter[] = [];
+    const letters: DeadLetter[] = [];
     let end = 0;
     let room = Math.min(maxBytes, limitBytes);
     for (const [offset, of] of offsetsOf(due, upTo)) {
       const letter = deadLetter(origin, offset, of, copies.get(offset));
-      room -= letterBytes(letter);
+      room -= deadLetterBytes(letter);
       if (room < 0 && letters.length > 0) break;
       letters.push(letter);
       end = offset;

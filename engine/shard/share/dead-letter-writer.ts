@@ -10,7 +10,7 @@ import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/produce-request.js';
 import { decode } from '../../protocol/generated/produce-response.js';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
-import { type Letter, letterBytes } from '../../share-partition/dead-letters.ts';
+import { type DeadLetter, deadLetterBytes } from '../../share-partition/dead-letters.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 import type { ShardConfig } from '../shard-config.ts';
 
@@ -24,7 +24,7 @@ const nameKey = 'errors.deadletterqueue.topic.name';
 const longestChain = 8;
 
 /** Null if everything is committed. Otherwise the reason; some of the dead letters may have been written. */
-export type LettersWritten = (problem: string | null, isTooLarge?: boolean) => void;
+export type DeadLetterCallback = (problem: string | null, isTooLarge?: boolean) => void;
 
 export interface DeadLetterOptions {
   readonly nodeId: number;
@@ -59,7 +59,7 @@ export class DeadLetterWriter {
   }
 
   /** The dead letters of one partition go to one partition, in their order. `done` may be called at once. */
-  write(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
+  write(topic: string, sourcePartition: number, letters: readonly DeadLetter[], done: DeadLetterCallback): void {
     const topicRow = this.options.metadata.topics.findByNameString(topic);
     const problem = this.problemOf(topic, topicRow);
     if (problem !== null || letters.length === 0) done(problem);
@@ -67,13 +67,18 @@ export class DeadLetterWriter {
     else this.writeBatches(topic, sourcePartition, letters, done);
   }
 
-  private writeBatches(topic: string, sourcePartition: number, letters: readonly Letter[], done: LettersWritten): void {
+  private writeBatches(
+    topic: string,
+    sourcePartition: number,
+    letters: readonly DeadLetter[],
+    done: DeadLetterCallback,
+  ): void {
     const { clock, checksum, compression, logger } = this.options;
     const maxBytes = this.maxBytes(topic);
     const builder = new BatchBuilder();
     let room = Math.min(maxBytes, maxBatchBytes);
     for (const letter of letters) {
-      room -= letterBytes(letter);
+      room -= deadLetterBytes(letter);
       if (room < 0 && builder.recordCount > 0) break;
       builder.append(clock.wallMs(), letter.key, letter.value, letter.headers);
     }
@@ -132,7 +137,7 @@ export class DeadLetterWriter {
     return row < 0;
   }
 
-  private create(name: string, done: LettersWritten): void {
+  private create(name: string, done: DeadLetterCallback): void {
     const configs = [
       { name: enableKey, value: 'true' },
       { name: 'message.timestamp.type', value: 'CreateTime' },
@@ -144,7 +149,7 @@ export class DeadLetterWriter {
     }, failed);
   }
 
-  private append(topic: string, sourcePartition: number, batch: Uint8Array, done: LettersWritten): void {
+  private append(topic: string, sourcePartition: number, batch: Uint8Array, done: DeadLetterCallback): void {
     const { topics } = this.options.metadata;
     const topicRow = topics.findByNameString(topic);
     if (topicRow < 0) {
@@ -163,7 +168,7 @@ export class DeadLetterWriter {
     const row = topics.partitionRow(topicRow, partition);
     const leader = row < 0 ? -1 : partitions.leader(row);
     if (leader === nodeId) {
-      const call = new OneBatch(batch, done);
+      const call = new SingleBatchProduce(batch, done);
       call.add(
         metadata.placement.shardOf(topics.nameHashOf(topicRow), partition),
         row,
@@ -184,7 +189,7 @@ export class DeadLetterWriter {
   }
 }
 
-class OneBatch extends ProduceCall {
+class SingleBatchProduce extends ProduceCall {
   private readonly done: (code: number) => void;
   private code = 0;
 

@@ -10,9 +10,9 @@ import { batchLimits } from '../../base/limits.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
 import { batchCodec } from '../../protocol/records/batch-view.ts';
 import { writeInt32 } from '../../protocol/records/big-endian.ts';
-import { isIntactStoredBatch, isOldBatch } from '../../protocol/records/old-batches.ts';
+import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
-import type { Acquired } from '../../protocol/share-calls.ts';
+import type { AcquiredRange } from '../../protocol/share-calls.ts';
 import { firstReaching } from '../../share-partition/batches.ts';
 
 export interface BatchCodecs {
@@ -50,7 +50,7 @@ export class IndexedBatch {
   }
 
   /** The batch with only these records, as compaction would leave it; or the whole batch, if that is no larger. */
-  trimmedTo(acquired: readonly Acquired[]): Uint8Array {
+  trimmedTo(acquired: readonly AcquiredRange[]): Uint8Array {
     const { batch, records, offsets, positions } = this;
     if (records === null) return batch;
     const parts = [batch.subarray(0, batchHeaderBytes)];
@@ -75,7 +75,7 @@ export class IndexedBatch {
 
 /** A corrupt batch must reach the client as it is, because a new checksum would hide the corruption. */
 function recordsOf(batch: Uint8Array, { checksum, compression }: BatchCodecs): Uint8Array | null {
-  if (isOldBatch(batch, 0) || !isIntactStoredBatch(batch, 0, checksum)) return null;
+  if (isLegacyBatch(batch, 0) || !isIntactStoredBatch(batch, 0, checksum)) return null;
   const codec = batchCodec(batch, 0) as CompressionCodec;
   const stored = batch.subarray(batchHeaderBytes);
   if (codec === compressionCodec.none) return stored;

@@ -1,10 +1,10 @@
-import type { Listed } from '../../base/roster.ts';
+import type { RosterMember } from '../../base/roster.ts';
 import type { RankedShareItem } from '../../protocol/share-calls.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
-import { FetchQueueEntry, refusedDelivery, type WaitingFetch } from './waiting-fetch.ts';
+import { errorDelivery, FetchQueueEntry, type WaitingFetch } from './waiting-fetch.ts';
 
 /** One partition of a share session. It watches its share partition while that has no records. */
-export class ShareWatch implements Listed {
+export class ShareWatch implements RosterMember {
   place = -1;
   readonly owner: MemberPartitions;
   readonly item: RankedShareItem;
@@ -48,8 +48,8 @@ export class MemberPartitions {
     for (const watch of this.ready.sort((a, b) => turnOf(a) - turnOf(b))) {
       const share = open(watch.item);
       watch.share = typeof share === 'number' ? undefined : share;
-      if (typeof share === 'number') fetch.add(refusedDelivery(watch.index, share));
-      else this.enter(fetch, watch);
+      if (typeof share === 'number') fetch.add(errorDelivery(watch.index, share));
+      else this.enqueue(fetch, watch);
     }
     this.fetch = fetch;
     fetch.begin(this.ready.length < this.all.length);
@@ -65,7 +65,7 @@ export class MemberPartitions {
 
   onReady(watch: ShareWatch): void {
     this.ready.push(watch);
-    if (this.fetch?.isOver === false) this.enter(this.fetch, watch).ask();
+    if (this.fetch?.isOver === false) this.enqueue(this.fetch, watch).ask();
   }
 
   close(): void {
@@ -73,7 +73,7 @@ export class MemberPartitions {
     for (const watch of this.all) watch.share?.unwatch(watch);
   }
 
-  private enter(fetch: WaitingFetch, { share, index }: ShareWatch): FetchQueueEntry {
+  private enqueue(fetch: WaitingFetch, { share, index }: ShareWatch): FetchQueueEntry {
     const entry = new FetchQueueEntry(fetch, share!, index);
     share!.join(fetch.memberId, this.lastUsedMs);
     fetch.entries.push(entry);

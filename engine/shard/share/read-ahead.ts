@@ -11,11 +11,11 @@ import {
   batchRecordCount,
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
-import { isOldBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { isLegacyBatch, storedLastOffset } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
-import type { Acquired } from '../../protocol/share-calls.ts';
+import type { AcquiredRange } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import { Batches } from '../../share-partition/batches.ts';
+import { BatchOffsets } from '../../share-partition/batches.ts';
 import { type BatchCodecs, IndexedBatch } from './indexed-batch.ts';
 import type { Page } from './read-page.ts';
 
@@ -29,7 +29,7 @@ const minTrimmedBytes = 1024;
 const cursor = new RecordCursor();
 
 /** A shard's read-ahead buffers. When they exceed their memory limit, the least recently filled ones are emptied. */
-export class ReadAheads {
+export class ReadAheadPool {
   private readonly filled = new Map<ReadAhead, number>();
   private keptBytes = 0;
   private readingBytes = 0;
@@ -72,7 +72,7 @@ export class ReadAheads {
  * a time, so one read serves many fetches. The bytes are immutable, because responses refer to them.
  */
 export class ReadAhead {
-  batches = new Batches();
+  batches = new BatchOffsets();
   /** The offset range whose batches are all buffered. */
   from = 0;
   upTo = 0;
@@ -81,10 +81,10 @@ export class ReadAhead {
   private positions = [0];
   /** The batch that was trimmed last, from which the next fetch probably takes records too. */
   private indexed: { readonly index: number; readonly batch: IndexedBatch } | undefined;
-  private readonly all: ReadAheads;
+  private readonly pool: ReadAheadPool;
 
-  constructor(all: ReadAheads) {
-    this.all = all;
+  constructor(all: ReadAheadPool) {
+    this.pool = all;
   }
 
   has(offset: number): boolean {
@@ -103,7 +103,7 @@ export class ReadAhead {
 
   clear(): void {
     this.keepFrom(this.upTo, this.upTo);
-    this.all.note(this, 0);
+    this.pool.note(this, 0);
   }
 
   /** Adds a page. If it continues the current range, the batch with `neededFrom` and all later ones are kept. */
@@ -113,7 +113,7 @@ export class ReadAhead {
     const base = this.bytes.length;
     let next = page.from;
     for (let at = 0; at < bytes.length; ) {
-      const isOld = isOldBatch(bytes, at);
+      const isOld = isLegacyBatch(bytes, at);
       const last = storedLastOffset(bytes, at);
       // Legacy batches (before magic 2) store only their last offset.
       this.batches.add(isOld ? next : batchBaseOffset(bytes, at), last, !isOld && isHidden(bytes, at, page));
@@ -125,7 +125,7 @@ export class ReadAhead {
     this.bytes = base === 0 ? bytes : joinedBytes([this.bytes, bytes]);
     if (page.hidesControl && next < page.upTo) this.batches.addGap(next, page.upTo - 1);
     this.upTo = page.upTo;
-    this.all.note(this, this.bytes.buffer.byteLength);
+    this.pool.note(this, this.bytes.buffer.byteLength);
   }
 
   /**
@@ -142,7 +142,7 @@ export class ReadAhead {
   }
 
   /** The batches that contain these records. */
-  bytesOf(acquired: readonly Acquired[]): Uint8Array {
+  bytesOf(acquired: readonly AcquiredRange[]): Uint8Array {
     const { batches, positions, bytes } = this;
     const parts: Uint8Array[] = [];
     let from = 0;
@@ -162,9 +162,9 @@ export class ReadAhead {
   }
 
   /** As `bytesOf`, but large batches are trimmed to the acquired records. */
-  trimmedBytesOf(acquired: readonly Acquired[], codecs: BatchCodecs): Uint8Array {
+  trimmedBytesOf(acquired: readonly AcquiredRange[], codecs: BatchCodecs): Uint8Array {
     const { batches, positions, bytes } = this;
-    const rangesByBatch = new Map<number, Acquired[]>();
+    const rangesByBatch = new Map<number, AcquiredRange[]>();
     for (const range of acquired) {
       for (let index = batches.indexOf(range.firstOffset); batches.firsts[index]! <= range.lastOffset; index++) {
         if (!rangesByBatch.has(index)) rangesByBatch.set(index, []);
@@ -182,7 +182,7 @@ export class ReadAhead {
       }
       if (this.indexed?.index !== index) {
         this.indexed = { index, batch: new IndexedBatch(batch, codecs) };
-        this.all.note(this, bytes.buffer.byteLength + this.indexed.batch.extraBytes);
+        this.pool.note(this, bytes.buffer.byteLength + this.indexed.batch.extraBytes);
       }
       parts.push(this.indexed.batch.trimmedTo(ranges));
     }

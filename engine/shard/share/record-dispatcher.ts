@@ -4,7 +4,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { ShareSettings } from '../../share-partition/settings.ts';
 import type { SharePartition } from '../../share-partition/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';
-import { ReadAhead, type ReadAheads } from './read-ahead.ts';
+import { ReadAhead, type ReadAheadPool } from './read-ahead.ts';
 import { type Page, readPage, waitsForTier } from './read-page.ts';
 import type { FetchQueueEntry } from './waiting-fetch.ts';
 
@@ -19,7 +19,7 @@ export interface RecordDispatcherOptions {
   readonly partition: Partition;
   readonly records: SharePartition;
   readonly queue: FetchQueue;
-  readonly aheads: ReadAheads;
+  readonly aheads: ReadAheadPool;
   readonly clock: Clock;
   settings(): ShareSettings;
   /** `dispatch` can continue. */
@@ -105,8 +105,8 @@ export class RecordDispatcher {
     return waitsForTier(this.options.partition, from, tierPageBytes, this.readsCommitted);
   }
 
-  private wantedCount({ leftRecords }: FetchQueueEntry['fetch']): number {
-    return Math.min(leftRecords, this.options.settings().maxLocks);
+  private wantedCount({ remainingRecords }: FetchQueueEntry['fetch']): number {
+    return Math.min(remainingRecords, this.options.settings().maxLocks);
   }
 
   private read(entry: FetchQueueEntry, needed: number, bound: number): void {
@@ -121,7 +121,7 @@ export class RecordDispatcher {
     this.isReading = true;
     if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;
     readPage(partition, { from, bound, maxBytes, readsCommitted }, (page) => {
-      if (!this.isClosed && readsCommitted === settings().readsCommitted) this.take(page, needed, bound);
+      if (!this.isClosed && readsCommitted === settings().readsCommitted) this.onPage(page, needed, bound);
       if (hasReturned) this.readEnded();
       else this.isReading = false;
       aheads.endRead(maxBytes);
@@ -129,7 +129,7 @@ export class RecordDispatcher {
     hasReturned = true;
   }
 
-  private take(page: Page | number, needed: number, bound: number): void {
+  private onPage(page: Page | number, needed: number, bound: number): void {
     if (typeof page === 'number') {
       for (const entry of [...this.options.queue.entries]) entry.fail({ errorCode: page, errorMessage: null });
     } else if (page.upTo > page.from) this.ahead.add(page, needed);
@@ -152,9 +152,15 @@ export class RecordDispatcher {
       records.skip(from, visible);
       return true;
     }
-    const { memberId, params, leftRecords, leftBytes, takesOneBatch } = entry.fetch;
+    const { memberId, params, remainingRecords, leftBytes, takesOneBatch } = entry.fetch;
     const upTo = ahead.endWithin(from, leftBytes, takesOneBatch);
-    const demand = { memberId, maxRecords: leftRecords, batchSize: params.batchSize, isStrict: params.isStrict, upTo };
+    const demand = {
+      memberId,
+      maxRecords: remainingRecords,
+      batchSize: params.batchSize,
+      isStrict: params.isStrict,
+      upTo,
+    };
     const acquired = records.acquire(demand, ahead.batches, clock.monotonicMs());
     if (acquired.length === 0) return records.nextOffset() !== from;
     queue.toEnd(memberId);

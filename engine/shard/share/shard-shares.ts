@@ -26,7 +26,7 @@ import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
 import { MemberPartitions } from './member-partitions.ts';
-import { ReadAheads } from './read-ahead.ts';
+import { ReadAheadPool } from './read-ahead.ts';
 import { notLoaded, type ShareHost, SharePartitionLeader } from './share-partition-leader.ts';
 import { ShareReporter } from './share-reporter.ts';
 import { type SettingsSources, ShareSettingsTable } from './share-settings.ts';
@@ -81,7 +81,7 @@ export class ShardShares {
       logger,
       compression,
       states,
-      aheads: new ReadAheads(),
+      aheads: new ReadAheadPool(),
       deadLetters: this.deadLetters,
       settingsOf: (groupId) => settings.of(groupId),
       count: (what, count) => metrics.add(what, count),

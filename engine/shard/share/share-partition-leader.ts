@@ -3,7 +3,7 @@ import type { Timer } from '../../base/clock.ts';
 import { Roster } from '../../base/roster.ts';
 import { noShareCounts, type ShareCounts } from '../../metrics/share-activity.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { type Acknowledgement, type Acquired, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
+import { type Acknowledgement, type AcquiredRange, type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import type { ShareProgress } from '../../protocol/share-progress.ts';
 import type { ShareKey, ShareStateClient, StateRead } from '../../protocol/share-state.ts';
 import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
@@ -16,7 +16,7 @@ import { recordState } from '../../share-partition/spans.ts';
 import { DeadLetterSender, type SenderHost } from './dead-letter-sender.ts';
 import { FetchQueue } from './fetch-queue.ts';
 import type { ShareWatch } from './member-partitions.ts';
-import type { ReadAheads } from './read-ahead.ts';
+import type { ReadAheadPool } from './read-ahead.ts';
 import { shareReadError } from './read-page.ts';
 import { RecordDispatcher } from './record-dispatcher.ts';
 import { coordinatorRetryMs, outcomeForMember, StoredState } from './stored-state.ts';
@@ -42,7 +42,7 @@ export const notLoaded: ShareOutcome = { errorCode: errorCode.UNKNOWN_TOPIC_OR_P
 /** The services that a shard's share partitions have in common. */
 export interface ShareHost extends SenderHost {
   readonly states: ShareStateClient;
-  readonly aheads: ReadAheads;
+  readonly aheads: ReadAheadPool;
   settingsOf(groupId: string): ShareSettings;
   count(what: keyof ShareCounts | 'shareFailedDeadLetterWrites', count: number): void;
   /** The share partition has ended and can be removed. */
@@ -183,7 +183,7 @@ export class SharePartitionLeader implements FetchSource {
     this.work();
   }
 
-  releaseUndelivered(memberId: string, acquired: readonly Acquired[]): void {
+  releaseUndelivered(memberId: string, acquired: readonly AcquiredRange[]): void {
     this.loaded?.records.releaseUndelivered(memberId, acquired);
     this.work();
   }
@@ -251,7 +251,7 @@ export class SharePartitionLeader implements FetchSource {
       const isAway = outcome.errorCode === errorCode.COORDINATOR_NOT_AVAILABLE;
       if (isAway && this.queue.memberCount > 0) this.timer = clock.schedule(coordinatorRetryMs, () => this.load());
       else if (isAway) this.end(notLoaded);
-      else if (outcome !== succeeded) this.refused(outcome);
+      else if (outcome !== succeeded) this.onRejected(outcome);
       else if (read.startOffset >= 0) this.begin(read, read.startOffset);
       else this.findStart((offset) => this.begin(read, offset));
     });
@@ -261,7 +261,7 @@ export class SharePartitionLeader implements FetchSource {
    * Being fenced is normal, and is not logged as a warning: another node leads, or the offsets of the group were
    * changed.
    */
-  private refused(outcome: ShareOutcome): void {
+  private onRejected(outcome: ShareOutcome): void {
     const fields = { group: this.key.groupId, partition: this.partition.name, reason: outcome.errorMessage };
     const level = outcome.errorCode === errorCode.NOT_LEADER_OR_FOLLOWER ? 'debug' : 'warn';
     this.host.logger[level](fields, 'the share coordinator has refused the state of a share partition');
@@ -304,7 +304,7 @@ export class SharePartitionLeader implements FetchSource {
       records,
       written: resume,
       leaderEpoch: () => this.leaderEpoch,
-      refused: (outcome) => this.refused(outcome),
+      refused: (outcome) => this.onRejected(outcome),
     });
     const dispatcher = new RecordDispatcher({ partition, records, queue, aheads, clock, settings, resume });
     const letters = new DeadLetterSender({ groupId: key.groupId, partition, records, host, settings, resume });

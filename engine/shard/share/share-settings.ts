@@ -10,8 +10,8 @@ import type { ShardConfig } from '../shard-config.ts';
 /** From this share.version on, all brokers support the record state for pending dead letters (KIP-1191). */
 const archivingSince = 2;
 
-type Own = ReadonlyMap<string, string>;
-const none: Own = new Map();
+type GroupOverrides = ReadonlyMap<string, string>;
+const none: GroupOverrides = new Map();
 
 export interface SettingsSources {
   readonly config: ShardConfig;
@@ -22,7 +22,7 @@ export interface SettingsSources {
 /** The settings of share groups, computed again when one of their sources has changed. */
 export class ShareSettingsTable {
   private readonly sources: SettingsSources;
-  private known = new WeakMap<Own, ShareSettings>();
+  private cache = new WeakMap<GroupOverrides, ShareSettings>();
   private values: ConfigValues | undefined;
   private features: ClusterView['features'] | undefined;
 
@@ -34,21 +34,21 @@ export class ShareSettingsTable {
     const { config, resourceConfigs, cluster } = this.sources;
     const { values } = config.effective;
     const { features } = cluster();
-    if (values !== this.values || features !== this.features) this.known = new WeakMap();
+    if (values !== this.values || features !== this.features) this.cache = new WeakMap();
     this.values = values;
     this.features = features;
     const own = resourceConfigs.ofType(configResourceType.group).get(groupId) ?? none;
-    let settings = this.known.get(own);
+    let settings = this.cache.get(own);
     if (settings === undefined) {
       settings = shareSettings(own, values, features.find(({ name }) => name === 'share.version')?.level ?? 0);
-      this.known.set(own, settings);
+      this.cache.set(own, settings);
     }
     return settings;
   }
 }
 
 /** A group's own values are limited to the broker's range, which may have changed since they were set. */
-function shareSettings(own: Own, broker: ConfigValues, shareVersion: number): ShareSettings {
+function shareSettings(own: GroupOverrides, broker: ConfigValues, shareVersion: number): ShareSettings {
   const limited = (name: string, ofBroker: string, min: string, max: string): number => {
     const text = own.get(name);
     if (text === undefined) return broker.number(ofBroker);

@@ -44,13 +44,13 @@ export interface StoredStateOptions {
 }
 
 /** A lower bound for the stored state. It holds unless an administrator has replaced the state. */
-interface Known {
+interface StoredBounds {
   readonly startOffset: number;
   /** All stored batches end before this offset. */
   readonly batchesEnd: number;
 }
 
-function knownAfter(before: number, state: Pick<StateRead, 'startOffset' | 'stateBatches'>): Known {
+function boundsAfter(before: number, state: Pick<StateRead, 'startOffset' | 'stateBatches'>): StoredBounds {
   const batchesEnd = Math.max(before, (state.stateBatches.at(-1)?.lastOffset ?? -1) + 1);
   return { startOffset: state.startOffset, batchesEnd };
 }
@@ -78,20 +78,20 @@ export class StoredState {
   /** The monotonic time at which the current check began. */
   checkingSinceMs = Number.POSITIVE_INFINITY;
   private readonly options: StoredStateOptions;
-  private known: Known;
+  private bounds: StoredBounds;
   /** Null while no write or check is in flight. */
-  private waitingForThis: StoreCallback[] | null = null;
-  private waitingForNext: StoreCallback[] = [];
+  private currentWaiters: StoreCallback[] | null = null;
+  private nextWaiters: StoreCallback[] = [];
   private retry: Timer | undefined;
   private isClosed = false;
 
   constructor(options: StoredStateOptions) {
     this.options = options;
-    this.known = knownAfter(0, options.first);
+    this.bounds = boundsAfter(0, options.first);
   }
 
   get isIdle(): boolean {
-    return this.waitingForThis === null && !this.options.records.hasChanges;
+    return this.currentWaiters === null && !this.options.records.hasChanges;
   }
 
   /**
@@ -99,11 +99,11 @@ export class StoredState {
    */
   store(onStored?: StoreCallback): void {
     if (onStored !== undefined) {
-      if (this.options.records.hasChanges) this.waitingForNext.push(onStored);
-      else if (this.waitingForThis !== null) this.waitingForThis.push(onStored);
+      if (this.options.records.hasChanges) this.nextWaiters.push(onStored);
+      else if (this.currentWaiters !== null) this.currentWaiters.push(onStored);
       else onStored(succeeded);
     }
-    if (!this.mayAsk || !this.options.records.hasChanges) return;
+    if (!this.maySend || !this.options.records.hasChanges) return;
     if (this.isInDoubt) this.check();
     else this.write();
   }
@@ -112,9 +112,9 @@ export class StoredState {
    * Reads the stored state again. If it has not been replaced, it is no longer in doubt, and the changes are written.
    */
   check(): void {
-    if (!this.mayAsk) return;
+    if (!this.maySend) return;
     const { client, clock, key, records, leaderEpoch } = this.options;
-    this.waitingForThis = this.waitingForNext.splice(0);
+    this.currentWaiters = this.nextWaiters.splice(0);
     this.checkingSinceMs = clock.monotonicMs();
     client.read(key, leaderEpoch(), (read) => {
       this.checkingSinceMs = Number.POSITIVE_INFINITY;
@@ -130,12 +130,11 @@ export class StoredState {
   close(outcome: ShareOutcome): void {
     this.isClosed = true;
     this.retry?.cancel();
-    for (const onStored of [...(this.waitingForThis ?? []).splice(0), ...this.waitingForNext.splice(0)])
-      onStored(outcome);
+    for (const onStored of [...(this.currentWaiters ?? []).splice(0), ...this.nextWaiters.splice(0)]) onStored(outcome);
   }
 
-  private get mayAsk(): boolean {
-    return this.waitingForThis === null && this.retry === undefined && !this.isClosed;
+  private get maySend(): boolean {
+    return this.currentWaiters === null && this.retry === undefined && !this.isClosed;
   }
 
   /**
@@ -144,9 +143,9 @@ export class StoredState {
    */
   private isOwn({ stateEpoch, startOffset, stateBatches }: StateRead): boolean {
     const { first, records } = this.options;
-    const { known } = this;
-    const hasMoved = startOffset < known.startOffset || startOffset > records.startOffset;
-    const hasLostBatches = stateBatches.length === 0 && known.batchesEnd > Math.max(startOffset, 0);
+    const { bounds } = this;
+    const hasMoved = startOffset < bounds.startOffset || startOffset > records.startOffset;
+    const hasLostBatches = stateBatches.length === 0 && bounds.batchesEnd > Math.max(startOffset, 0);
     return stateEpoch === first.stateEpoch && !hasMoved && !hasLostBatches;
   }
 
@@ -154,12 +153,12 @@ export class StoredState {
     assert(!this.isInDoubt && !this.isClosed, 'share state: a write needs a state that is open and not in doubt');
     const { client, key, first, records, leaderEpoch } = this.options;
     const { stateEpoch } = first;
-    this.waitingForThis = this.waitingForThis?.concat(this.waitingForNext) ?? this.waitingForNext;
-    this.waitingForNext = [];
+    this.currentWaiters = this.currentWaiters?.concat(this.nextWaiters) ?? this.nextWaiters;
+    this.nextWaiters = [];
     const { startOffset, deliveryCompleteCount, stateBatches } = records.takeChanges();
     const change = { stateEpoch, leaderEpoch: leaderEpoch(), startOffset, deliveryCompleteCount, stateBatches };
     client.write(key, change, (outcome) => {
-      if (outcome.errorCode === 0) this.known = knownAfter(this.known.batchesEnd, change);
+      if (outcome.errorCode === 0) this.bounds = boundsAfter(this.bounds.batchesEnd, change);
       if (!this.isClosed) this.onResponse(outcome.errorCode === 0 ? succeeded : outcomeForMember(outcome));
     });
   }
@@ -171,11 +170,11 @@ export class StoredState {
       refused(outcome);
       return;
     }
-    const waiting = this.waitingForThis;
+    const waiting = this.currentWaiters;
     assert(waiting !== null, 'share state: a response without a request in flight');
-    this.waitingForThis = null;
+    this.currentWaiters = null;
     if (this.isFailing) {
-      records.notStored();
+      records.onStoreFailed();
       this.retry = clock.schedule(coordinatorRetryMs, () => {
         this.retry = undefined;
         this.store();

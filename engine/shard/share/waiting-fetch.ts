@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import {
-  type Acquired,
+  type AcquiredRange,
   acquiredCount,
   type ShareDelivery,
   type ShareFetchParams,
@@ -50,7 +50,7 @@ export class FetchQueueEntry {
     this.fetch.settled(isOpen);
   }
 
-  deliver(records: Uint8Array, acquired: readonly Acquired[]): void {
+  deliver(records: Uint8Array, acquired: readonly AcquiredRange[]): void {
     assert(
       !this.isServed && !this.fetch.isOver,
       'share fetch: records were acquired for a fetch that cannot take them',
@@ -59,7 +59,7 @@ export class FetchQueueEntry {
   }
 
   fail({ errorCode, errorMessage }: ShareOutcome): void {
-    this.end(refusedDelivery(this.index, errorCode, errorMessage));
+    this.end(errorDelivery(this.index, errorCode, errorMessage));
   }
 
   private end(delivery: ShareDelivery): void {
@@ -70,7 +70,7 @@ export class FetchQueueEntry {
   }
 }
 
-export function refusedDelivery(index: number, errorCode: number, errorMessage: string | null = null): ShareDelivery {
+export function errorDelivery(index: number, errorCode: number, errorMessage: string | null = null): ShareDelivery {
   return { index, errorCode, errorMessage, records: emptyBytes, acquired: [] };
 }
 
@@ -89,7 +89,7 @@ export class WaitingFetch {
   readonly memberId: string;
   readonly params: ShareFetchParams;
   readonly entries: FetchQueueEntry[] = [];
-  leftRecords: number;
+  remainingRecords: number;
   leftBytes: number;
   takesOneBatch: boolean;
   askedCount = 0;
@@ -114,7 +114,7 @@ export class WaitingFetch {
     this.params = params;
     this.clock = clock;
     this.respond = respond;
-    this.leftRecords = params.maxRecords;
+    this.remainingRecords = params.maxRecords;
     this.leftBytes = params.maxBytes;
     this.takesOneBatch = params.takesOneBatch;
     this.isDue = params.waitMs <= 0;
@@ -129,7 +129,7 @@ export class WaitingFetch {
   }
 
   get isFull(): boolean {
-    return this.leftRecords <= 0 || (this.leftBytes <= 0 && !this.takesOneBatch);
+    return this.remainingRecords <= 0 || (this.leftBytes <= 0 && !this.takesOneBatch);
   }
 
   /** Whether the fetch accepts records now. */
@@ -144,7 +144,7 @@ export class WaitingFetch {
 
   add(delivery: ShareDelivery): void {
     this.deliveries.push(delivery);
-    this.leftRecords -= acquiredCount(delivery.acquired);
+    this.remainingRecords -= acquiredCount(delivery.acquired);
     this.leftBytes -= delivery.records.length;
     if (delivery.records.length > 0) this.takesOneBatch = false;
     this.isDue = true;

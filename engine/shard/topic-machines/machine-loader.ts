@@ -22,10 +22,10 @@ import {
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import { controlRecordType, readControlRecordType } from '../../protocol/records/control-records.ts';
-import { isIntactStoredBatch, isOldBatch } from '../../protocol/records/old-batches.ts';
+import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
-import { upgradeOldBatch } from '../../protocol/records/upgrade-old-batch.ts';
+import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
 import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { MachineKind } from './machine-kind.ts';
@@ -225,7 +225,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   private *replay(bytes: Uint8Array): Generator<void> {
     const walk = walkStored(bytes);
     while (walk.next()) {
-      if (isOldBatch(bytes, walk.at)) yield* this.replayOld(bytes, walk.at);
+      if (isLegacyBatch(bytes, walk.at)) yield* this.replayLegacy(bytes, walk.at);
       else if (batchIsControl(bytes, walk.at)) this.replayMarker(bytes, walk.at);
       else yield* this.replayRecords(bytes, walk.at);
       yield;
@@ -242,11 +242,11 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     }
   }
 
-  private *replayOld(bytes: Uint8Array, at: number): Generator<void> {
+  private *replayLegacy(bytes: Uint8Array, at: number): Generator<void> {
     const { checksum, compression } = this.options;
     let upgraded: Uint8Array;
     try {
-      upgraded = upgradeOldBatch(bytes, at, 0, checksum, compression, batchLimits.inflatedBytes);
+      upgraded = upgradeLegacyBatch(bytes, at, 0, checksum, compression, batchLimits.inflatedBytes);
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error;
       this.warn(error.message, this.offset);

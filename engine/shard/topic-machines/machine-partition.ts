@@ -65,8 +65,8 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   private endedTransactions: { readonly producerId: bigint; readonly isCommitted: boolean }[] = [];
   private readonly waiters = new Map<number, (response: MachineResponse<Reply>) => void>();
   private nextWaiter = 1;
-  private isSettling = false;
-  private isOver = false;
+  private isApplyingEffects = false;
+  private isStopped = false;
   private timer: Timer | undefined;
   private tailWaiter: FetchWaiter | undefined;
   /** Resolves once the batches being compressed are appended, which keeps them in order. */
@@ -80,17 +80,17 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     this.options = options;
     this.source = {
       leaderEpoch: options.leaderEpoch,
-      isOver: () => this.isOver,
+      isOver: () => this.isStopped,
       prune: (offset) => this.prune(offset),
       call: (call) => {
-        if (!this.isOver) this.take((now) => this.machine.call(call, noWaiter, now));
+        if (!this.isStopped) this.handleEvent((now) => this.machine.call(call, noWaiter, now));
       },
     };
   }
 
   loaded(): void {
     this.isLoaded = true;
-    this.take((now) => {
+    this.handleEvent((now) => {
       this.machine.loaded(now);
       for (const { producerId, isCommitted } of this.endedTransactions) {
         this.machine.endTransaction(producerId, isCommitted);
@@ -103,11 +103,11 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
 
   /** Some loaded records are above the high watermark: they take effect when it reaches `endOffset`. */
   awaitTail(partition: Partition, endOffset: number): void {
-    if (this.isOver) return;
+    if (this.isStopped) return;
     const look = (): void => {
       if (partition.readError(this.options.leaderEpoch) !== 0 || partition.log.highWatermark < endOffset) return;
       this.tailWaiter?.end();
-      this.take((now) => this.machine.tailCommitted(now));
+      this.handleEvent((now) => this.machine.tailCommitted(now));
     };
     this.tailWaiter = partition.waiters.begin(look);
     look();
@@ -118,7 +118,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     const waiter = this.nextWaiter;
     this.nextWaiter += 1;
     this.waiters.set(waiter, respond);
-    this.take((now) => this.machine.call(call, waiter, now));
+    this.handleEvent((now) => this.machine.call(call, waiter, now));
     return () => this.waiters.delete(waiter);
   }
 
@@ -127,30 +127,30 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
       this.deletedTopics.push(...topics);
       return;
     }
-    this.take((now) => this.machine.topicsDeleted(topics, now));
+    this.handleEvent((now) => this.machine.topicsDeleted(topics, now));
   }
 
   /** The marker of a transaction with records in this partition is committed. */
   endTransaction(producerId: bigint, isCommitted: boolean): void {
-    if (this.isLoaded) this.take(() => this.machine.endTransaction(producerId, isCommitted));
+    if (this.isLoaded) this.handleEvent(() => this.machine.endTransaction(producerId, isCommitted));
     else this.endedTransactions.push({ producerId, isCommitted });
   }
 
   /** Fails every waiting call, so that its client looks for the coordinator again. */
   unload(): void {
-    if (this.isOver) return;
-    if (this.isLoaded) this.take((now) => this.machine.unload(now));
-    this.isOver = true;
+    if (this.isStopped) return;
+    if (this.isLoaded) this.handleEvent((now) => this.machine.unload(now));
+    this.isStopped = true;
     // Some calls may wait for the results of messages.
-    this.refuseWaiters();
+    this.failWaiters();
     this.timer?.cancel();
     this.tailWaiter?.end();
   }
 
   /** An append of the machine has ended; `tag` is its number. */
   completed(tag: number, code: number, baseOffset: number): void {
-    if (this.isOver) return;
-    this.take((now) => this.machine.appended(tag, code, baseOffset, now));
+    if (this.isStopped) return;
+    this.handleEvent((now) => this.machine.appended(tag, code, baseOffset, now));
     if (losses.has(code)) this.options.lost(this);
   }
 
@@ -162,19 +162,19 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
    * Passes an event to the state machine, and applies its effects. A failure reloads this partition without stopping
    * the shard.
    */
-  private take(event: (now: Moment) => void): void {
+  private handleEvent(event: (now: Moment) => void): void {
     const { clock } = this.options;
     try {
       event({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() });
-      this.settle();
+      this.applyEffects();
     } catch (error) {
       this.options.lost(this, error);
       // The machine may have forgotten some of these calls.
-      this.refuseWaiters();
+      this.failWaiters();
     }
   }
 
-  private refuseWaiters(): void {
+  private failWaiters(): void {
     const waiters = [...this.waiters.values()];
     this.waiters.clear();
     for (const respond of waiters) respond({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
@@ -189,15 +189,15 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   /** Loops, because an append may complete synchronously and cause more effects. */
-  private settle(): void {
-    if (this.isSettling) return;
-    this.isSettling = true;
+  private applyEffects(): void {
+    if (this.isApplyingEffects) return;
+    this.isApplyingEffects = true;
     try {
       for (let effects = this.machine.takeEffects(); effects.length > 0; effects = this.machine.takeEffects()) {
         for (const effect of effects) this.applyEffect(effect);
       }
     } finally {
-      this.isSettling = false;
+      this.isApplyingEffects = false;
     }
     this.sleep();
   }
@@ -228,7 +228,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
   }
 
   private append({ id, producer }: AppendEffect<Rec>, batch: Uint8Array): void {
-    if (this.isOver) return;
+    if (this.isStopped) return;
     const { row, topicGeneration, replicas, maxBatchBytes } = this.options;
     if (batch.length > maxBatchBytes()) this.completed(id, errorCode.MESSAGE_TOO_LARGE, -1);
     else {
@@ -262,7 +262,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
    */
   private sleep(): void {
     const atMs = this.machine.nextDeadlineMs;
-    if (this.isOver || !this.isLoaded || atMs >= this.wakesAtMs) return;
+    if (this.isStopped || !this.isLoaded || atMs >= this.wakesAtMs) return;
     this.timer?.cancel();
     this.wakesAtMs = atMs;
     const nowMs = this.options.clock.monotonicMs();
@@ -272,9 +272,9 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
 
   private wake(dueMs: number): void {
     this.wakesAtMs = Number.POSITIVE_INFINITY;
-    if (this.isOver) return;
+    if (this.isStopped) return;
     const lateMs = this.options.clock.monotonicMs() - dueMs;
-    this.take((now) => {
+    this.handleEvent((now) => {
       // The shard was stalled for this long, so requests that arrived meanwhile have not been read yet.
       if (lateMs > limits.heldUpMs) this.machine.postpone(lateMs + limits.heldUpMs);
       this.machine.advance(now);

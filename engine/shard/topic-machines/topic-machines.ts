@@ -25,7 +25,7 @@ export interface TopicMachinesOptions {
   readonly compression: Compression;
 }
 
-interface Kept<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
+interface HostedMachine<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
   readonly partition: MachinePartition<Call, Reply, Rec, Message, Machine>;
   readonly loader: MachineLoader<Call, Reply, Rec, Message, Machine> | undefined;
   /** Called once, when loading succeeds, fails or is cancelled. */
@@ -47,7 +47,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
   private readonly kind: MachineKind<Call, Reply, Rec, Message, Machine>;
   private readonly options: TopicMachinesOptions;
   private readonly topicHash: number;
-  private readonly kept = new Map<PartitionRow, Kept<Call, Reply, Rec, Message, Machine>>();
+  private readonly hosted = new Map<PartitionRow, HostedMachine<Call, Reply, Rec, Message, Machine>>();
   /** Partitions waiting to be loaded, oldest first, each with the topics deleted meanwhile. */
   private readonly queue = new Map<PartitionRow, DeletedTopic[]>();
   /** Partitions that failed to load, with the monotonic time of the next attempt. */
@@ -73,7 +73,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
       this.drop(row);
       return refuse(errorCode.NOT_COORDINATOR);
     }
-    const kept = this.kept.get(row) ?? (this.mayTry(row) ? this.load(row, () => {}) : null);
+    const kept = this.hosted.get(row) ?? (this.mayTry(row) ? this.load(row, () => {}) : null);
     if (kept === null) return refuse(errorCode.NOT_COORDINATOR);
     if (!kept.partition.isLoaded) return refuse(errorCode.COORDINATOR_LOAD_IN_PROGRESS);
     return kept.partition.call(call, respond);
@@ -86,7 +86,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     // Comparing the hash avoids a name lookup for nearly all partitions.
     if (topics.nameHashOf(topicRow) !== this.topicHash) return;
     if (topics.findByNameString(this.kind.topic) !== topicRow) return;
-    const known = this.kept.get(row);
+    const known = this.hosted.get(row);
     if (known !== undefined) {
       if (known.partition.options.leaderEpoch === partitions.leaderEpoch(row)) return;
       this.drop(row);
@@ -99,9 +99,9 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
   drop(row: PartitionRow): void {
     this.queue.delete(row);
     this.failed.delete(row);
-    const known = this.kept.get(row);
+    const known = this.hosted.get(row);
     if (known === undefined) return;
-    this.kept.delete(row);
+    this.hosted.delete(row);
     known.loader?.stop();
     known.partition.unload();
     known.ended();
@@ -120,23 +120,23 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   topicsDeleted(topics: readonly DeletedTopic[]): void {
-    for (const { partition } of this.kept.values()) partition.topicsDeleted(topics);
+    for (const { partition } of this.hosted.values()) partition.topicsDeleted(topics);
     for (const deleted of this.queue.values()) deleted.push(...topics);
   }
 
   /** The marker of a transaction with records in a partition is committed. */
   endTransaction(row: PartitionRow, producerId: bigint, isCommitted: boolean): void {
-    this.kept.get(row)?.partition.endTransaction(producerId, isCommitted);
+    this.hosted.get(row)?.partition.endTransaction(producerId, isCommitted);
   }
 
   /** The machines whose partitions are loaded. */
   *loaded(): Iterable<Machine> {
-    for (const { partition } of this.kept.values()) if (partition.isLoaded) yield partition.machine;
+    for (const { partition } of this.hosted.values()) if (partition.isLoaded) yield partition.machine;
   }
 
   close(): void {
     this.isClosed = true;
-    for (const row of [...this.kept.keys()]) this.drop(row);
+    for (const row of [...this.hosted.keys()]) this.drop(row);
   }
 
   private isServed(row: PartitionRow, topicGeneration: number): boolean {
@@ -175,7 +175,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
   /**
    * Creates a partition's state machine, and starts loading its log if it has one. Returns null if the log is unusable.
    */
-  private load(row: PartitionRow, ended: () => void): Kept<Call, Reply, Rec, Message, Machine> | null {
+  private load(row: PartitionRow, ended: () => void): HostedMachine<Call, Reply, Rec, Message, Machine> | null {
     const { replicas, clock, checksum, compression, logger, config } = this.options;
     const { partitions, runtime } = replicas.metadata;
     const topicGeneration = partitions.topicGeneration(row);
@@ -194,13 +194,13 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
       lost: (lost, error) => {
         if (error !== undefined)
           logger.error({ err: error, row }, `a partition of ${this.kind.subject} failed and is being reloaded`);
-        if (this.kept.get(row)?.partition === lost) this.drop(row);
+        if (this.hosted.get(row)?.partition === lost) this.drop(row);
       },
     });
     if (runtime.logDirectory(row) < 0) {
       served.loaded();
       ended();
-      return this.keep(row, { partition: served, loader: undefined, ended: () => {} });
+      return this.addHosted(row, { partition: served, loader: undefined, ended: () => {} });
     }
     const partition = replicas.find(row, topicGeneration);
     if (typeof partition === 'number') {
@@ -209,7 +209,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     }
     served.topicsDeleted(deletedTopics);
     const loader = this.createLoader(partition, served);
-    const kept = this.keep(row, { partition: served, loader, ended: once(ended) });
+    const kept = this.addHosted(row, { partition: served, loader, ended: once(ended) });
     loader.start();
     return kept;
   }
@@ -224,7 +224,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     const { row } = partition.identity;
     const startedMs = clock.monotonicMs();
     const loader = new MachineLoader(partition, { kind, machine, clock, checksum, compression, logger }, (error) => {
-      const kept = this.kept.get(row);
+      const kept = this.hosted.get(row);
       if (error === null) {
         served.loaded();
         if (machine.tailLength >= 0) served.awaitTail(partition, loader.endOffset);
@@ -253,11 +253,11 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     });
   }
 
-  private keep(
+  private addHosted(
     row: PartitionRow,
-    kept: Kept<Call, Reply, Rec, Message, Machine>,
-  ): Kept<Call, Reply, Rec, Message, Machine> {
-    this.kept.set(row, kept);
+    kept: HostedMachine<Call, Reply, Rec, Message, Machine>,
+  ): HostedMachine<Call, Reply, Rec, Message, Machine> {
+    this.hosted.set(row, kept);
     return kept;
   }
 }

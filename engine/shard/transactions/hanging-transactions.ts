@@ -20,7 +20,7 @@ export interface HangingTransactionsOptions {
 }
 
 /** An open transaction in a partition that this node leads. */
-interface Open {
+interface OpenTransaction {
   readonly partition: Partition;
   readonly producerId: ProducerKey;
   readonly firstOffset: number;
@@ -40,7 +40,7 @@ interface Open {
  */
 export class HangingTransactions {
   private readonly options: HangingTransactionsOptions;
-  private open = new Map<string, Open>();
+  private open = new Map<string, OpenTransaction>();
   private nextCheckMs: number;
   private isSearching = false;
 
@@ -64,7 +64,7 @@ export class HangingTransactions {
       this.options.search.search([...producerIds], (found) => {
         this.isSearching = false;
         if (found === null) return;
-        this.judge(some, found);
+        this.detectHanging(some, found);
         again();
       });
     });
@@ -72,7 +72,7 @@ export class HangingTransactions {
 
   /** Notes the open transactions, and forgets those that have ended. */
   private scan(nowMs: number): void {
-    const open = new Map<string, Open>();
+    const open = new Map<string, OpenTransaction>();
     for (const partition of this.options.replicas.live()) {
       if (!isLed(partition) || !partition.log.hasOpenTransaction) continue;
       const { row, topicGeneration } = partition.identity;
@@ -86,7 +86,7 @@ export class HangingTransactions {
     this.open = open;
   }
 
-  private judge(late: readonly Open[], found: CoordinatedPartitions): void {
+  private detectHanging(late: readonly OpenTransaction[], found: CoordinatedPartitions): void {
     const hanging = late.filter((open) => {
       const { topic, partition } = open.partition.identity;
       const isKnown = found.get(BigInt(open.producerId))?.has(partitionName(topic, partition)) === true;
@@ -97,7 +97,7 @@ export class HangingTransactions {
     for (const open of hanging) this.abort(open);
   }
 
-  private abort({ partition, producerId, firstOffset, sinceMs }: Open): void {
+  private abort({ partition, producerId, firstOffset, sinceMs }: OpenTransaction): void {
     const { clock, logger, write } = this.options;
     const entry = isLed(partition) ? partition.log.producers.entryOf(producerId) : undefined;
     if (entry?.currentTxnFirstOffset !== firstOffset) return;

@@ -23,14 +23,14 @@ export interface MarkerWriterOptions {
 }
 
 /** A marker that a partition does not have yet. */
-interface Missing {
-  readonly end: End;
+interface PendingMarker {
+  readonly end: EndingTransaction;
   readonly topic: string;
   readonly partition: number;
 }
 
 /** The markers of one transaction. */
-interface End {
+interface EndingTransaction {
   readonly markers: TransactionMarkers;
   readonly source: MessageSource<TransactionCall>;
   /** The number of markers that are missing, plus superseded ones that may still be written. */
@@ -40,9 +40,9 @@ interface End {
 /** Markers that were sent to another broker in one request, which has no response yet. */
 interface PendingRequest {
   readonly leader: NodeId;
-  markers: readonly Missing[];
+  markers: readonly PendingMarker[];
   /** Markers whose partitions have a new leader, to which they are sent as well. */
-  readonly overtaken: Missing[];
+  readonly overtaken: PendingMarker[];
 }
 
 const codecs = { apiKey, lowestVersion, highestVersion, encode, decode };
@@ -59,8 +59,8 @@ const isOutdated: ReadonlySet<number> = new Set([
  */
 export class MarkerWriter {
   private readonly options: MarkerWriterOptions;
-  private toSend: Missing[] = [];
-  private toRetry: Missing[] = [];
+  private toSend: PendingMarker[] = [];
+  private toRetry: PendingMarker[] = [];
   private readonly pending = new Set<PendingRequest>();
 
   constructor(options: MarkerWriterOptions) {
@@ -68,7 +68,7 @@ export class MarkerWriter {
   }
 
   write(markers: TransactionMarkers, source: MessageSource<TransactionCall>): void {
-    const end: End = { markers, source, left: 0 };
+    const end: EndingTransaction = { markers, source, left: 0 };
     for (const { topic, partitions } of markers.topics) {
       for (const partition of partitions) {
         end.left += 1;
@@ -87,7 +87,7 @@ export class MarkerWriter {
    */
   leadersChanged(): void {
     for (const request of this.pending) {
-      const stays = (missing: Missing): boolean => {
+      const stays = (missing: PendingMarker): boolean => {
         const leader = this.leaderOf(missing);
         return leader === request.leader || (leader !== null && leader < 0);
       };
@@ -104,15 +104,15 @@ export class MarkerWriter {
     }
   }
 
-  private send(missing: Missing): void {
+  private send(missing: PendingMarker): void {
     if (this.toSend.push(missing) === 1) this.options.defer(() => this.flush());
   }
 
   private flush(): void {
     const all = this.toSend;
     this.toSend = [];
-    const here: { readonly missing: Missing; readonly owner: ThreadIndex; readonly item: MarkerItem }[] = [];
-    const elsewhere: { readonly missing: Missing; readonly leader: NodeId }[] = [];
+    const here: { readonly missing: PendingMarker; readonly owner: ThreadIndex; readonly item: MarkerItem }[] = [];
+    const elsewhere: { readonly missing: PendingMarker; readonly leader: NodeId }[] = [];
     for (const missing of all) {
       if (missing.end.source.isOver()) continue;
       const leader = this.leaderOf(missing);
@@ -138,7 +138,7 @@ export class MarkerWriter {
   }
 
   /** Null: the topic was deleted, and the marker is not needed. */
-  private leaderOf({ topic, partition }: Missing): NodeId | null {
+  private leaderOf({ topic, partition }: PendingMarker): NodeId | null {
     const row = this.rowOf(topic, partition);
     return row < 0 ? null : this.options.metadata.partitions.leader(row);
   }
@@ -149,7 +149,7 @@ export class MarkerWriter {
     return topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   }
 
-  private itemOf({ end, topic, partition }: Missing): { readonly owner: ThreadIndex; readonly item: MarkerItem } {
+  private itemOf({ end, topic, partition }: PendingMarker): { readonly owner: ThreadIndex; readonly item: MarkerItem } {
     const { topics, placement } = this.options.metadata;
     const topicRow = topics.findByNameString(topic);
     const { producerId, epoch, isCommit, transactionVersion } = end.markers;
@@ -165,7 +165,7 @@ export class MarkerWriter {
     return { owner: placement.shardOf(topics.nameHashOf(topicRow), partition), item };
   }
 
-  private sendTo(leader: NodeId, markers: readonly Missing[]): void {
+  private sendTo(leader: NodeId, markers: readonly PendingMarker[]): void {
     const { calls } = this.options;
     const byEnd = Map.groupBy(markers, ({ end }) => end);
     const request = {
@@ -200,21 +200,21 @@ export class MarkerWriter {
     else calls.call(leader, codecs, request, onResponse);
   }
 
-  private onResponse(missing: Missing, code: number): void {
+  private onResponse(missing: PendingMarker, code: number): void {
     if (code === 0 || code === errorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT) this.written(missing);
     // The transaction stays as recorded. The current coordinator has already written the markers.
     else if (!isOutdated.has(code)) this.retry(missing);
   }
 
   /** The marker is written, or a superseded one can no longer arrive late. */
-  private written({ end }: Missing): void {
+  private written({ end }: PendingMarker): void {
     end.left -= 1;
     if (end.left > 0) return;
     const { transactionalId, producerId, epoch } = end.markers;
     end.source.call({ api: 'markersWritten', transactionalId, producerId, epoch });
   }
 
-  private retry(missing: Missing): void {
+  private retry(missing: PendingMarker): void {
     if (this.toRetry.push(missing) > 1) return;
     this.options.clock.schedule(transactionLimits.lookAgainMs, () => {
       const again = this.toRetry;

@@ -78,11 +78,11 @@ export class TransactionSearch {
     for (const [leader, own] of Map.groupBy(coordinators, (each) => each.leader)) {
       if (leader === this.options.nodeId) {
         oneDone.add(own.length);
-        for (const coordinator of own) this.searchHere(coordinator, producerIds, found, one);
+        for (const coordinator of own) this.searchLocal(coordinator, producerIds, found, one);
       } else {
         oneDone.add();
         if (leader < 0) one(false);
-        else this.searchAt(leader, producerIds, found, one);
+        else this.searchRemote(leader, producerIds, found, one);
       }
     }
     oneDone();
@@ -98,7 +98,7 @@ export class TransactionSearch {
     });
   }
 
-  private searchHere(
+  private searchLocal(
     { partition, row }: Coordinator,
     producerIds: readonly bigint[],
     found: Map<bigint, Set<string>>,
@@ -124,13 +124,13 @@ export class TransactionSearch {
       if (listed.length === 0) done(true);
       else {
         ask(owner, { ...of, call: describe }, (described) =>
-          done(described?.errorCode === 0 && note(listed, described.reply as Described, found)),
+          done(described?.errorCode === 0 && collectPartitions(listed, described.reply as Described, found)),
         );
       }
     });
   }
 
-  private searchAt(
+  private searchRemote(
     leader: NodeId,
     producerIdFilters: readonly bigint[],
     found: Map<bigint, Set<string>>,
@@ -149,7 +149,7 @@ export class TransactionSearch {
         return;
       }
       calls.call(leader, describeCodecs, { transactionalIds: idsOf(listed) }, (described) =>
-        done(described !== null && note(listed, described.transactionStates, found)),
+        done(described !== null && collectPartitions(listed, described.transactionStates, found)),
       );
     });
   }
@@ -160,7 +160,7 @@ function idsOf(listed: Listed): string[] {
 }
 
 /** Returns whether the response describes every listed transaction. */
-function note(listed: Listed, described: Described, found: Map<bigint, Set<string>>): boolean {
+function collectPartitions(listed: Listed, described: Described, found: Map<bigint, Set<string>>): boolean {
   const byId = new Map(described.map((transaction) => [transaction.transactionalId, transaction]));
   return listed.every(({ transactionalId, producerId = -1n }) => {
     const transaction = byId.get(transactionalId);

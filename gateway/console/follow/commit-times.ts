@@ -1,8 +1,8 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { KafkaError } from '../../../client/errors.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { decodeOffsetCommitKey } from '../../../engine/protocol/generated/offset-commit-key.js';
 import { decodeOffsetCommitValue } from '../../../engine/protocol/generated/offset-commit-value.js';
@@ -43,7 +43,7 @@ export async function commitTimes(
 ): Promise<ReadonlyMap<string, number> | null> {
   const times = new Map<string, number>();
   const wanted = Map.groupBy(groupRecords, ({ group, topic, partition }) => JSON.stringify([group, topic, partition]));
-  const take = async (record: ReadRecord): Promise<boolean> => {
+  const take = async (record: ConsumerRecord): Promise<boolean> => {
     const commit = commitIn(record);
     const name = commit && JSON.stringify([commit.group, commit.topic, commit.partition]);
     for (const groupRecord of wanted.get(name ?? '') ?? []) {
@@ -73,7 +73,7 @@ export async function commitTimes(
   }
 }
 
-function commitIn({ key, value }: ReadRecord): Commit | undefined {
+function commitIn({ key, value }: ConsumerRecord): Commit | undefined {
   if (key === null || value === null) return undefined;
   try {
     const keyReader = new Reader(key);

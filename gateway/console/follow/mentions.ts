@@ -1,4 +1,4 @@
-import { WrittenNumber } from '../../http/json-text.ts';
+import { RawNumber } from '../../http/json-text.ts';
 import type { DescribedRecord } from '../../shared/readable.ts';
 
 /**
@@ -8,18 +8,18 @@ import type { DescribedRecord } from '../../shared/readable.ts';
 export function mentionIn(record: DescribedRecord, text: string): string | null {
   const inHeader = record.headers.find(({ value }) => hasWord(Buffer.from(value ?? '', 'base64').toString(), text));
   return (
-    placeIn(record.key, text, 'key') ??
-    placeIn(record.value, text, 'value') ??
+    matchPath(record.key, text, 'key') ??
+    matchPath(record.value, text, 'value') ??
     (inHeader === undefined ? null : `headers.${inHeader.name}`)
   );
 }
 
 /** The recursion is bounded, because `readJsonText` and the schema codecs limit the depth. */
-function placeIn(value: unknown, text: string, path: string): string | null {
+function matchPath(value: unknown, text: string, path: string): string | null {
   if (value === null || value === undefined) return null;
-  if (typeof value !== 'object' || value instanceof WrittenNumber) return hasWord(String(value), text) ? path : null;
+  if (typeof value !== 'object' || value instanceof RawNumber) return hasWord(String(value), text) ? path : null;
   for (const [name, each] of Object.entries(value)) {
-    const found = placeIn(each, text, Array.isArray(value) ? `${path}[${name}]` : `${path}.${name}`);
+    const found = matchPath(each, text, Array.isArray(value) ? `${path}[${name}]` : `${path}.${name}`);
     if (found !== null) return found;
   }
   return null;

@@ -1,10 +1,10 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { unreadableTopics } from '../../../client/permitted.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Route, withBody } from '../../http/route.ts';
-import { listOf, object, optional, text, type ValueOf, whole } from '../../http/shapes.ts';
+import { integer, listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
 import { type DescribedRecord, describedRecord } from '../../shared/readable.ts';
 import { allGroups } from '../groups/all-groups.ts';
 import { isInternalTopic } from '../internal-topics.ts';
@@ -31,10 +31,10 @@ const request = object({
   /** Defaults to all non-internal topics. */
   topics: optional(listOf(text)),
   from: optional(filledText),
-  next: optional(listOf(object({ topic: text, partition: whole(0), offset: whole(0) }))),
+  next: optional(listOf(object({ topic: text, partition: integer(0), offset: integer(0) }))),
 });
 
-type Found = DescribedRecord & { readonly place: string };
+type MatchedRecord = DescribedRecord & { readonly place: string };
 
 /** Finds what happened to an order, a user or a request: its records in several topics, and the groups that read them. */
 export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices): Route[] {
@@ -49,7 +49,7 @@ export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices
         const asked = await call.body();
         if (asked.text.length > longestText) throw new HttpError(422, `text has more than ${longestText} characters`);
         const connected = await client();
-        const found: (Found & { readonly isTransactional: boolean })[] = [];
+        const found: (MatchedRecord & { readonly isTransactional: boolean })[] = [];
         const places = asked.next ?? (await partitionsOf(connected, asked.topics ?? [], schemasTopic));
         const { stretches, ...leftOut } = await scanRangesOf(connected, places, asked);
         const scanned = await scan(connected, stretches, async (record) => {
@@ -72,7 +72,7 @@ export function followRoutes({ client, payloads, schemasTopic }: ConsoleServices
   ];
 }
 
-interface Searched {
+interface SearchScope {
   readonly stretches: ScanRange[];
   /** Topics that the caller may not read. */
   readonly deniedTopics: string[];
@@ -85,7 +85,7 @@ async function scanRangesOf(
   client: Client,
   places: readonly TopicPartition[],
   { from, next }: ValueOf<typeof request>,
-): Promise<Searched> {
+): Promise<SearchScope> {
   if (places.length > maxPartitions)
     throw new HttpError(422, `these topics have more than ${maxPartitions} partitions: choose fewer topics`);
   const denied = new Set(await unreadableTopics(client, places));
@@ -122,7 +122,7 @@ async function partitionsOf(client: Client, names: readonly string[], schemasTop
  * Adds the groups that consume each record. `atMs` is when the group committed past it, or null if it has not or the
  * time is unknown.
  */
-async function withReaders(client: Client, found: readonly Found[]): Promise<object[]> {
+async function withReaders(client: Client, found: readonly MatchedRecord[]): Promise<object[]> {
   if (found.length === 0) return [];
   const committed = new Map<string, { group: string; offset: number }[]>();
   for (const { name: group, committed: own } of await allGroups(client, false)) {
@@ -132,23 +132,23 @@ async function withReaders(client: Client, found: readonly Found[]): Promise<obj
       committed.set(partitionName(each), readers);
     }
   }
-  const readersOf = (record: Found) => committed.get(partitionName(record)) ?? [];
+  const readersOf = (record: MatchedRecord) => committed.get(partitionName(record)) ?? [];
   const groupRecords = found.flatMap((record): GroupRecord[] =>
     readersOf(record)
       .filter(({ offset }) => offset > record.offset)
-      .map(({ group }) => ({ ...placeOf(record), group })),
+      .map(({ group }) => ({ ...positionOf(record), group })),
   );
   const sinceMs = Math.max(0, Math.min(...found.map(({ timestamp }) => timestamp)) - clockErrorMs);
   const times = groupRecords.length === 0 ? new Map() : await commitTimes(client, groupRecords, sinceMs);
   return found.map((record) => {
     const readers = readersOf(record).map(({ group, offset }) => {
-      const atMs = times?.get(groupRecordName({ ...placeOf(record), group })) ?? null;
+      const atMs = times?.get(groupRecordName({ ...positionOf(record), group })) ?? null;
       return { group, hasRead: offset > record.offset, atMs };
     });
     return { ...record, readers };
   });
 }
 
-function placeOf({ topic, partition, offset }: Found) {
+function positionOf({ topic, partition, offset }: MatchedRecord) {
   return { topic, partition, offset };
 }

@@ -47,11 +47,11 @@ async function groupsOn(client: Client, node: number, withMembers: boolean): Pro
   const ofType = (...types: ReturnType<typeof typeOf>[]) => types.flatMap((type) => byType.get(type) ?? []);
   const asked = (Object.keys(membersOf) as (keyof typeof membersOf)[]).map((type) => {
     const active = ofType(type).filter(({ groupState }) => withMembers && !memberless.has(groupState));
-    return inParts(active, (ids) => membersOf[type](client, node, ids));
+    return inBatches(active, (ids) => membersOf[type](client, node, ids));
   });
   const [committed, queued, ...found] = await Promise.all([
-    inParts(ofType('classic', 'consumer', 'streams'), (ids) => committedBy(client, node, ids)),
-    inParts(ofType('share'), (ids) => queuedFor(client, node, ids)),
+    inBatches(ofType('classic', 'consumer', 'streams'), (ids) => fetchCommittedOffsets(client, node, ids)),
+    inBatches(ofType('share'), (ids) => fetchShareOffsets(client, node, ids)),
     ...asked,
   ]);
   const members = new Map(found.flatMap((each) => [...each]));
@@ -78,12 +78,13 @@ function typeOf({ groupType, protocolType }: ListedGroup): keyof typeof membersO
 const membersOf = {
   classic: classicMembers,
   consumer: (client: Client, node: number, ids: string[]) =>
-    newerMembers(client, node, ids, apiKey.ConsumerGroupDescribe),
-  share: (client: Client, node: number, ids: string[]) => newerMembers(client, node, ids, apiKey.ShareGroupDescribe),
-  streams: taskReaders,
+    consumerOrShareMembers(client, node, ids, apiKey.ConsumerGroupDescribe),
+  share: (client: Client, node: number, ids: string[]) =>
+    consumerOrShareMembers(client, node, ids, apiKey.ShareGroupDescribe),
+  streams: streamsGroupMembers,
 };
 
-async function inParts<Response>(
+async function inBatches<Response>(
   groups: readonly ListedGroup[],
   ask: (ids: string[]) => Promise<readonly (readonly [string, Response])[]>,
 ): Promise<Map<string, Response>> {
@@ -112,7 +113,7 @@ function assignedTo(bytes: Uint8Array): TopicPartition[] {
   }
 }
 
-async function newerMembers(
+async function consumerOrShareMembers(
   client: Client,
   node: number,
   groupIds: string[],
@@ -124,14 +125,14 @@ async function newerMembers(
   );
 }
 
-async function taskReaders(client: Client, node: number, groupIds: string[]) {
+async function streamsGroupMembers(client: Client, node: number, groupIds: string[]) {
   const { groups } = await client.call(apiKey.StreamsGroupDescribe, { groupIds }, { node });
   return groups
     .filter(({ errorCode }) => errorCode === 0)
     .map((group) => [group.groupId, streamsMembers(group).map(({ assignment }) => [...assignment])] as const);
 }
 
-async function queuedFor(client: Client, node: number, ids: string[]) {
+async function fetchShareOffsets(client: Client, node: number, ids: string[]) {
   const request = { groups: ids.map((groupId) => ({ groupId, topics: null })) };
   const { groups } = await client.call(apiKey.DescribeShareGroupOffsets, request, { node });
   return groups
@@ -139,7 +140,7 @@ async function queuedFor(client: Client, node: number, ids: string[]) {
     .map((group) => [group.groupId, shareOffsetsIn(group)] as const);
 }
 
-async function committedBy(client: Client, node: number, ids: string[]) {
+async function fetchCommittedOffsets(client: Client, node: number, ids: string[]) {
   const request = { groups: ids.map((groupId) => ({ groupId, topics: null })) };
   const { groups } = await client.call(apiKey.OffsetFetch, request, { node, newestVersion: offsetsByName });
   return groups

@@ -1,4 +1,4 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import type { Ranges } from '../ranges.ts';
 import type { KnownGroup } from './all-groups.ts';
@@ -13,17 +13,17 @@ export interface Progress extends TopicPartition {
   readonly behind: number | null;
 }
 
-type Reading = Pick<KnownGroup, 'members' | 'committed' | 'queued'>;
+type GroupPositions = Pick<KnownGroup, 'members' | 'committed' | 'queued'>;
 
 /** The partitions that a group reads or has read. */
-export function partitionsOf({ members, committed, queued = [] }: Reading): TopicPartition[] {
+export function partitionsOf({ members, committed, queued = [] }: GroupPositions): TopicPartition[] {
   const all = [...committed, ...queued, ...(members ?? []).flat()];
   return [
     ...new Map(all.map(({ topic, partition }) => [partitionName({ topic, partition }), { topic, partition }])).values(),
   ];
 }
 
-export function progressOf(group: Reading, ranges: Ranges): Progress[] {
+export function progressOf(group: GroupPositions, ranges: Ranges): Progress[] {
   if (group.queued !== undefined) {
     return group.queued.map(({ topic, partition, startOffset: offset, lag: behind }) => {
       return { topic, partition, offset, end: ranges.get(partitionName({ topic, partition }))?.end ?? null, behind };

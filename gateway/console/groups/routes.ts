@@ -7,26 +7,26 @@ import { locksByMember, shareQueues } from '../../../client/share-queues.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';
-import { neededText } from '../query.ts';
+import { requiredText } from '../query.ts';
 import { rangesOf } from '../ranges.ts';
 import type { ConsoleServices } from '../services.ts';
 import { allGroups } from './all-groups.ts';
 import { lagOf, partitionsOf, progressOf, totalLag } from './progress.ts';
-import { moveOffsets, newOffsets, plannedOffsets } from './set-offsets.ts';
+import { newOffsets, plannedOffsets, resetOffsets } from './set-offsets.ts';
 
 /** How a route identifies its group. */
-interface Naming {
+interface GroupAddressing {
   readonly path: string;
   readonly query: { readonly name?: 'string' };
   readonly of: (call: Pick<Call, 'part' | 'text'>) => string;
 }
 
-const byPath: Naming = { path: '/console/api/groups/:group', query: {}, of: (call) => call.part('group') };
+const byPath: GroupAddressing = { path: '/console/api/groups/:group', query: {}, of: (call) => call.part('group') };
 /** Browsers would resolve a group named `..` as a path segment. */
-const byQuery: Naming = {
+const byQuery: GroupAddressing = {
   path: '/console/api/group',
   query: { name: 'string' },
-  of: (call) => neededText(call, 'name'),
+  of: (call) => requiredText(call, 'name'),
 };
 
 /** Groups with their lags and rebalances. */
@@ -36,13 +36,13 @@ export function groupRoutes({ client }: ConsoleServices): Route[] {
       method: 'GET',
       path: '/console/api/groups',
       summary: 'All groups with their members and lags',
-      handle: async () => listed(await client()),
+      handle: async () => groupSummaries(await client()),
     },
     ...[byPath, byQuery].flatMap((naming) => routesOf(naming, client)),
   ];
 }
 
-function routesOf({ path, query, of: nameOf }: Naming, client: ConsoleServices['client']): Route[] {
+function routesOf({ path, query, of: nameOf }: GroupAddressing, client: ConsoleServices['client']): Route[] {
   return [
     {
       method: 'GET',
@@ -75,14 +75,14 @@ function routesOf({ path, query, of: nameOf }: Naming, client: ConsoleServices['
       query,
       summary: 'Resets the offsets of an empty group to `offsets` or `to`',
       handle: async (call) => {
-        await moveOffsets(await client(), nameOf(call), await call.body());
+        await resetOffsets(await client(), nameOf(call), await call.body());
         return new Reply(204, null);
       },
     }),
   ];
 }
 
-async function listed(client: Client): Promise<object[]> {
+async function groupSummaries(client: Client): Promise<object[]> {
   const groups = await allGroups(client);
   const ranges = await rangesOf(client, groups.flatMap(partitionsOf));
   return groups.map((group) => {

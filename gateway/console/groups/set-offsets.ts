@@ -2,10 +2,10 @@ import { anyGroupOffsets, setAnyGroupOffsets } from '../../../client/any-group.t
 import type { Client } from '../../../client/client.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Call } from '../../http/route.ts';
-import { object, optional, type ValueOf, whole } from '../../http/shapes.ts';
+import { integer, object, optional, type ValueOf } from '../../http/shapes.ts';
 import { chosenPartitions } from '../../shared/chosen-partitions.ts';
 import { offsetsAt } from '../place-text.ts';
-import { neededText } from '../query.ts';
+import { requiredText } from '../query.ts';
 import { filledText, offsetsByPartition } from '../shapes.ts';
 
 /** Either explicit `offsets`, or the position `to` in one or all partitions. */
@@ -13,14 +13,14 @@ export const newOffsets = object({
   topic: filledText,
   offsets: optional(offsetsByPartition),
   to: optional(filledText),
-  partition: optional(whole(0)),
+  partition: optional(integer(0)),
 });
 
 /** Previews an offset reset, with a row per partition. Throws HttpError. */
 export async function plannedOffsets(client: Client, group: string, call: Call): Promise<object[]> {
-  const topic = neededText(call, 'topic');
+  const topic = requiredText(call, 'topic');
   const [offsets, committed] = await Promise.all([
-    chosenOffsets(client, topic, call.count('partition'), neededText(call, 'to')),
+    chosenOffsets(client, topic, call.count('partition'), requiredText(call, 'to')),
     anyGroupOffsets(client, group),
   ]);
   const before = new Map(committed.filter((each) => each.topic === topic).map((each) => [each.partition, each.offset]));
@@ -30,7 +30,7 @@ export async function plannedOffsets(client: Client, group: string, call: Call):
 }
 
 /** Throws HttpError and KafkaError. */
-export async function moveOffsets(
+export async function resetOffsets(
   client: Client,
   group: string,
   { topic, offsets, to, partition }: ValueOf<typeof newOffsets>,

@@ -23,7 +23,7 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
         const listed = new Set((await connected.admin.listGroups()).visible.map(({ groupId }) => groupId));
         const known = history.of(topic);
         const readers = [...(known?.behind.keys() ?? [])].filter((name) => listed.has(name));
-        const deniedGroups = await deniedAmong(connected, readers);
+        const deniedGroups = await findDeniedGroups(connected, readers);
         const scenario = describedTimeline(known, listed.difference(new Set(deniedGroups)));
         const names = scenario.groups.slice(0, maxGroups).map(({ name }) => name);
         return { ...scenario, deniedGroups, rebalances: await rebalancesIn(connected, names, scenario.atMs[0] ?? 0) };
@@ -35,7 +35,7 @@ export function historyRoutes({ client, history }: ConsoleServices): Route[] {
 /**
  * Describe on the cluster lists even the groups that the caller may not describe. Any broker can check that permission.
  */
-async function deniedAmong(client: Client, groups: string[]): Promise<string[]> {
+async function findDeniedGroups(client: Client, groups: string[]): Promise<string[]> {
   if (groups.length === 0) return [];
   return (await client.call(apiKey.DescribeGroups, { groups })).groups
     .filter((each) => each.errorCode === errorCode.GROUP_AUTHORIZATION_FAILED)

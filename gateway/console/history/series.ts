@@ -1,4 +1,4 @@
-export interface Thinning {
+export interface DownsampleOptions {
   /** Values that ended before this time are dropped. */
   readonly oldestMs: number;
   /** Before this time, one value is kept for each `stepMs`. */
@@ -32,7 +32,7 @@ export class Series {
     });
   }
 
-  thin(thinning: Thinning): void {
+  thin(thinning: DownsampleOptions): void {
     const kept = keptOf(this.atMs, thinning);
     if (kept.length === this.length) return;
     this.atMs = kept.map((index) => this.atMs[index]!);
@@ -41,7 +41,7 @@ export class Series {
 }
 
 /** Selects which of these ascending times to keep: the last of each step, and all recent ones. */
-export function keptOf(atMs: readonly number[], { oldestMs, recentMs, stepMs }: Thinning): number[] {
+export function keptOf(atMs: readonly number[], { oldestMs, recentMs, stepMs }: DownsampleOptions): number[] {
   const kept: number[] = [];
   for (let index = 0; index < atMs.length; index++) {
     const next = atMs[index + 1] ?? Number.POSITIVE_INFINITY;

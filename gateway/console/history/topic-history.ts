@@ -48,37 +48,37 @@ const tidiedEvery = 60;
 export class TopicHistory {
   private readonly limits: HistoryLimits;
   private readonly topics = new Map<string, KnownTopic>();
-  private moments: number[] = [];
+  private sampleTimesMs: number[] = [];
   /** The downsampling step; 1 keeps all values. */
   private stepMs = 1;
   private seriesCount = 0;
-  private untidied = 0;
+  private samplesSinceDownsample = 0;
 
   constructor(limits: Partial<HistoryLimits> = {}) {
     this.limits = { ...usualLimits, ...limits };
   }
 
   note(atMs: number, topics: ReadonlyMap<string, TopicState>): void {
-    this.moments.push(atMs);
+    this.sampleTimesMs.push(atMs);
     for (const name of this.topics.keys()) if (!topics.has(name)) this.topics.delete(name);
-    for (const [name, state] of topics) this.noteTopic(atMs, name, state);
-    if (++this.untidied >= tidiedEvery) this.downsample(atMs);
+    for (const [name, state] of topics) this.recordTopic(atMs, name, state);
+    if (++this.samplesSinceDownsample >= tidiedEvery) this.downsample(atMs);
   }
 
   /** Null for a topic that was not seen yet. */
   of(topic: string): TopicTimeline | null {
     const known = this.topics.get(topic);
     if (known === undefined) return null;
-    const { moments } = this;
+    const { sampleTimesMs } = this;
     return {
-      atMs: moments,
-      written: known.written.at(moments),
-      behind: new Map([...known.behind].map(([group, series]) => [group, series.at(moments)])),
+      atMs: sampleTimesMs,
+      written: known.written.at(sampleTimesMs),
+      behind: new Map([...known.behind].map(([group, series]) => [group, series.at(sampleTimesMs)])),
       leaders: known.leaders,
     };
   }
 
-  private noteTopic(atMs: number, name: string, { written, behind, leaders }: TopicState): void {
+  private recordTopic(atMs: number, name: string, { written, behind, leaders }: TopicState): void {
     const known = this.topics.get(name) ?? { written: new Series(), behind: new Map(), leaders: [] };
     this.topics.set(name, known);
     known.written.note(atMs, written);
@@ -101,18 +101,19 @@ export class TopicHistory {
 
   private downsample(atMs: number): void {
     const { longestMs, maxValues } = this.limits;
-    this.untidied = 0;
-    while (this.thin(atMs) > maxValues && this.stepMs < longestMs) this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);
+    this.samplesSinceDownsample = 0;
+    while (this.downsampleOnce(atMs) > maxValues && this.stepMs < longestMs)
+      this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);
   }
 
   /**
    * Downsamples, and returns the number of remaining values. The sample times are thinned too, so a rate spans two
    * remaining samples.
    */
-  private thin(atMs: number): number {
+  private downsampleOnce(atMs: number): number {
     const { stepMs } = this;
     const thinning = { oldestMs: atMs - this.limits.longestMs, recentMs: atMs - recentMs, stepMs };
-    this.moments = keptOf(this.moments, thinning).map((index) => this.moments[index]!);
+    this.sampleTimesMs = keptOf(this.sampleTimesMs, thinning).map((index) => this.sampleTimesMs[index]!);
     let count = 0;
     this.seriesCount = 0;
     for (const { written, behind, leaders } of this.topics.values()) {

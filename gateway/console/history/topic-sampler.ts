@@ -1,4 +1,4 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import { type Client, connect } from '../../../client/client.ts';
 import { type DescribedTopic, describeAllTopics } from '../../../client/describe-topics.ts';
 import { KafkaError, NoResponse } from '../../../client/errors.ts';
@@ -43,7 +43,7 @@ export class TopicSampler implements AsyncDisposable {
   constructor(options: SamplerOptions) {
     this.options = options;
     this.everyMs = options.everyMs ?? usualEveryMs;
-    this.wait(this.everyMs);
+    this.scheduleNext(this.everyMs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -56,15 +56,15 @@ export class TopicSampler implements AsyncDisposable {
     if (this.client !== client) await this.client?.close();
   }
 
-  private wait(ms: number): void {
+  private scheduleNext(ms: number): void {
     if (this.isClosed) return;
     this.timer = setTimeout(() => {
-      this.running = this.look();
+      this.running = this.poll();
     }, ms);
     this.timer.unref();
   }
 
-  private async look(): Promise<void> {
+  private async poll(): Promise<void> {
     const startMs = performance.now();
     try {
       this.client ??= await connect({ ...shortTimeouts, ...this.options.cluster });
@@ -78,7 +78,7 @@ export class TopicSampler implements AsyncDisposable {
       }
     }
     const pauseMs = pauseFactor * Math.min(this.everyMs, performance.now() - startMs);
-    this.wait(Math.max(this.everyMs, pauseMs));
+    this.scheduleNext(Math.max(this.everyMs, pauseMs));
   }
 
   private async sample(client: Client): Promise<Map<string, TopicState>> {

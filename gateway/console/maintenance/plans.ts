@@ -6,7 +6,7 @@ import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { planFor, planSummary } from '../../../operations/balance/once.ts';
 import { type RequestedReplicas, requestedMoves } from '../../../operations/balance/requested.ts';
 import { type MoveFlags, runSettings } from '../../../operations/balance/session.ts';
-import { refuseHiddenTopics } from '../../../operations/node/drain.ts';
+import { requireNoHiddenTopics } from '../../../operations/node/drain.ts';
 import { HttpError } from '../../http/http-error.ts';
 
 /** The maximum number of reassignments listed in a response. */
@@ -25,7 +25,7 @@ export async function balancePlan(client: Client, flags: MoveFlags, signal: Abor
   const weighed = await cluster.weigh(settings.sampleMs);
   const plan = planFor(weighed, { ...settings, evensOut: settings.leaving.length === 0 });
   for (const { id } of weighed.brokers)
-    if (settings.leaving.includes(id)) await refuseHiddenTopics({ client, cluster }, id);
+    if (settings.leaving.includes(id)) await requireNoHiddenTopics({ client, cluster }, id);
   return {
     ...planJson({ ...plan, moves: plan.moves.slice(0, maxListed) }),
     count: plan.moves.length,

@@ -1,4 +1,4 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { mayOnCluster } from '../../../client/permitted.ts';
 import { balanceOnce, type RunSettings } from '../../../operations/balance/once.ts';
@@ -7,21 +7,21 @@ import { reassignAsRequested } from '../../../operations/balance/requested.ts';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../../../operations/balance/session.ts';
 import { Surveyor } from '../../../operations/balance/survey.ts';
 import { readLease } from '../../../operations/lease/status.ts';
-import { emptyBroker, fillBroker } from '../../../operations/node/drain.ts';
-import type { NodeWork } from '../../../operations/node/node-work.ts';
+import { drainBroker, fillBroker } from '../../../operations/node/drain.ts';
+import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isKnown, isUpIn } from '../../../operations/node/steps.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
-import { listOf, object, optional, whole } from '../../http/shapes.ts';
+import { integer, listOf, object, optional } from '../../http/shapes.ts';
 import { clientAllowedTo } from '../cluster-access.ts';
-import { neededCount, neededText } from '../query.ts';
+import { requiredCount, requiredText } from '../query.ts';
 import type { ConsoleServices } from '../services.ts';
 import { filledText, index } from '../shapes.ts';
 import { balancePlan, requestedPlan } from './plans.ts';
 
 /** The same limits as the commands' flags, except for a shorter sample, because the HTTP request waits for it. */
-const moving = { throttle: whole(1e3, 1e12), sample: whole(0, 60) };
-const tolerance = whole(1, 100);
+const moving = { throttle: integer(1e3, 1e12), sample: integer(0, 60) };
+const tolerance = integer(1, 100);
 const brokerIds = listOf(index, 1, 100);
 const requested = object({
   ...moving,
@@ -32,7 +32,7 @@ const requested = object({
   ),
 });
 
-type Steps = (work: NodeWork, settings: RunSettings) => Promise<void>;
+type Steps = (work: NodeOperation, settings: RunSettings) => Promise<void>;
 
 /** The operations of `millrace balance` and `millrace node`, and reassignments that the operator chooses. */
 export function maintenanceRoutes(services: ConsoleServices): Route[] {
@@ -71,7 +71,7 @@ function runRoutes(services: ConsoleServices): Route[] {
       summary: 'Stops an operation, which cancels its unfinished reassignments and removes its throttle',
       handle: async (call) => {
         await clientAllowedTo('Alter', services);
-        services.runs.stop(neededText(call, 'id'));
+        services.runs.stop(requiredText(call, 'id'));
         return new Reply(204, null);
       },
     },
@@ -134,7 +134,7 @@ function reassignmentRoutes(services: ConsoleServices): Route[] {
       query: { topic: 'string', partition: 'integer' },
       summary: 'Cancels a reassignment that no running command or operation is executing',
       handle: (call) => {
-        const name = partitionName({ topic: neededText(call, 'topic'), partition: neededCount(call, 'partition') });
+        const name = partitionName({ topic: requiredText(call, 'topic'), partition: requiredCount(call, 'partition') });
         return start(services, 'cancel a reassignment', { throttle: 0, sample: 0 }, (work, settings) =>
           new ReassignmentExecutor(work.cluster, settings).cancel(name),
         );
@@ -152,7 +152,7 @@ function brokerRoutes(services: ConsoleServices): Route[] {
       handle: async (call) => {
         const { id } = await brokerIn(call, await services.client());
         return start(services, `drain broker ${id}`, await call.body(), async (work, settings) => {
-          await emptyBroker(work, id, settings, isUpIn(await work.survey(), id));
+          await drainBroker(work, id, settings, isUpIn(await work.survey(), id));
           work.say(`Broker ${id} has no partitions. \`millrace node drain ${id} --remove\` decommissions it.`);
         });
       },

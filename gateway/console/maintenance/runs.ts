@@ -1,12 +1,12 @@
 /** Operations that outlast their request. They hold the cluster's lease, and run with their caller's permissions. */
 import { randomUUID } from 'node:crypto';
-import { isError } from '../../../client/ask-leaders.ts';
+import { isError } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { CommandError } from '../../../operations/command-error.ts';
 import { clusterLease } from '../../../operations/lease/cluster-lease.ts';
 import { thisProcess } from '../../../operations/lease/holder.ts';
-import { NodeWork } from '../../../operations/node/node-work.ts';
+import { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { pause } from '../../../operations/pause.ts';
 import { HttpError } from '../../http/http-error.ts';
 
@@ -42,13 +42,13 @@ interface Run {
 /** One run at a time. The last one's report stays until the next begins. */
 export class MaintenanceRuns implements AsyncDisposable {
   private readonly connect: () => Promise<RunClient>;
-  private readonly failed: (error: unknown) => void;
+  private readonly onError: (error: unknown) => void;
   private run: Run | null = null;
   private ended: Promise<void> = Promise.resolve();
 
   constructor(connect: () => Promise<RunClient>, failed: (error: unknown) => void) {
     this.connect = connect;
-    this.failed = failed;
+    this.onError = failed;
   }
 
   /** A run may outlast its initial token, so each request by its user renews the token. */
@@ -58,7 +58,7 @@ export class MaintenanceRuns implements AsyncDisposable {
   }
 
   /** Throws HttpError while another run is active. */
-  start(title: string, user: string | null, steps: (work: NodeWork) => Promise<void>): RunReport {
+  start(title: string, user: string | null, steps: (work: NodeOperation) => Promise<void>): RunReport {
     const last = this.run?.report;
     if (last?.state === 'running' || last?.state === 'stopping')
       throw new HttpError(409, `Another operation is running (${last.title}). Wait until it has ended, or stop it.`);
@@ -95,7 +95,7 @@ export class MaintenanceRuns implements AsyncDisposable {
     await closeClients(this.run);
   }
 
-  private async execute(run: Run, steps: (work: NodeWork) => Promise<void>): Promise<void> {
+  private async execute(run: Run, steps: (work: NodeOperation) => Promise<void>): Promise<void> {
     const { report, clients } = run;
     const { signal } = run.stop;
     const say = (text: string): void => {
@@ -110,15 +110,15 @@ export class MaintenanceRuns implements AsyncDisposable {
       const [{ client }, { client: leaseClient }] = clients;
       const holder = thisProcess(`console: ${report.title}`);
       const cluster = new LiveCluster(client, signal, clusterLease(leaseClient, { holder, waitMs: null, signal, say }));
-      await cluster.withLease(() => steps(new NodeWork(client, cluster, {}, say, signal)));
+      await cluster.withLease(() => steps(new NodeOperation(client, cluster, {}, say, signal)));
       report.state = 'done';
     } catch (error) {
       const isExpected = error instanceof CommandError || error instanceof HttpError || isError(error);
-      if (!isExpected) this.failed(error);
+      if (!isExpected) this.onError(error);
       report.problem = isExpected ? error.message : "An internal error occurred. The gateway's log has the details.";
       report.state = signal.aborted ? 'stopped' : 'failed';
     }
-    await closeClients(run).catch(this.failed);
+    await closeClients(run).catch(this.onError);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Outcome } from '../../../client/ask-leaders.ts';
+import type { Outcome } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import { describeTopics } from '../../../client/describe-topics.ts';
 import type { FoundOffset } from '../../../client/list-offsets.ts';
@@ -24,7 +24,7 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
       path: '/console/api/topics',
       query: { sizes: 'boolean' },
       summary: 'All topics with sizes; without them, and faster, if `sizes` is false',
-      handle: async (call) => listed(await client(), call.text('sizes') !== 'false', isInternal),
+      handle: async (call) => topicSummaries(await client(), call.text('sizes') !== 'false', isInternal),
     },
     {
       method: 'GET',
@@ -48,7 +48,7 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
       method: 'GET',
       path: `${one}/groups`,
       summary: 'Groups that read a topic, with their lags',
-      handle: async (call) => readers(await client(), call.part('topic')),
+      handle: async (call) => topicGroups(await client(), call.part('topic')),
     },
     {
       method: 'GET',
@@ -73,7 +73,11 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
   ];
 }
 
-async function listed(client: Client, withSizes: boolean, isInternal: (name: string) => boolean): Promise<object[]> {
+async function topicSummaries(
+  client: Client,
+  withSizes: boolean,
+  isInternal: (name: string) => boolean,
+): Promise<object[]> {
   const [{ visible: topics }, bytes] = await Promise.all([
     client.admin.listTopics(),
     withSizes ? bytesByTopic(client) : null,
@@ -176,7 +180,7 @@ async function details(client: Client, name: string, hasInternalName: boolean): 
   throw new HttpError(40401, `There is no topic ${name}.`);
 }
 
-async function readers(client: Client, topic: string): Promise<object[]> {
+async function topicGroups(client: Client, topic: string): Promise<object[]> {
   // Throws if there is no such topic, or if the caller may not see it.
   await client.admin.topic(topic);
   const isOfTopic = (place: { readonly topic: string }): boolean => place.topic === topic;

@@ -1,4 +1,4 @@
-import { WrittenNumber, writeJson } from '../../http/json-text.ts';
+import { RawNumber, writeJson } from '../../http/json-text.ts';
 import { isObject } from '../json/node.ts';
 import { InvalidSchema } from '../schema-format.ts';
 import type { AvroRecord, AvroSchema } from './schema.ts';
@@ -31,12 +31,12 @@ function conformsTo(schema: AvroSchema, value: unknown, spent: { steps: number }
     case 'boolean':
       return typeof value === 'boolean';
     case 'int':
-      return isWhole(value, 32);
+      return isInteger(value, 32);
     case 'long':
-      return isWhole(value, 64);
+      return isInteger(value, 64);
     case 'float':
     case 'double':
-      return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
+      return typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber;
     case 'array':
       return Array.isArray(value) && value.every((each) => conformsTo(schema.items, each, spent));
     case 'map':
@@ -57,7 +57,7 @@ function conformsTo(schema: AvroSchema, value: unknown, spent: { steps: number }
 }
 
 /** In Avro, 1.0 is not an integer. */
-function isWhole(value: unknown, bits: number): boolean {
+function isInteger(value: unknown, bits: number): boolean {
   if (typeof value !== 'bigint' && !Number.isInteger(value)) return false;
   const whole = BigInt(value as number | bigint);
   return BigInt.asIntN(bits, whole) === whole;

@@ -44,39 +44,39 @@ class Writer {
     if (schema.kind === 'record') this.#record(schema, value, path);
     else if (schema.kind === 'union') this.#union(schema, value, path);
     else if (schema.kind === 'array') {
-      need(Array.isArray(value), path, 'a list');
+      ensure(Array.isArray(value), path, 'a list');
       this.#blocks(value as unknown[], (item, index) => this.write(schema.items, item, `${path}/${index}`));
     } else if (schema.kind === 'map') {
-      need(isObject(value), path, 'an object');
+      ensure(isObject(value), path, 'an object');
       this.#blocks(Object.entries(value as object), ([key, item]) => {
         this.#bytes(Buffer.from(key));
         this.write(schema.values, item, `${path}/${key}`);
       });
     } else if (schema.kind === 'enum') {
       const index = schema.symbols.indexOf(value as string);
-      need(index >= 0, path, `one of ${schema.symbols.join(', ')}`);
+      ensure(index >= 0, path, `one of ${schema.symbols.join(', ')}`);
       this.#long(BigInt(index));
     } else if (schema.kind === 'fixed') {
-      need(typeof value === 'string' && value.length === schema.size, path, `a string of ${schema.size} bytes`);
+      ensure(typeof value === 'string' && value.length === schema.size, path, `a string of ${schema.size} bytes`);
       this.parts.push(Buffer.from(value as string, 'latin1'));
     } else this.#primitive(schema.kind, value, path);
   }
 
   #primitive(kind: Primitive, value: unknown, path: string): void {
-    if (kind === 'null') need(value === null, path, 'null');
-    else if (kind === 'int' || kind === 'long') this.#long(wholeOf(value, kind, path));
-    else if (kind === 'float' || kind === 'double') this.#fraction(value, kind, path);
+    if (kind === 'null') ensure(value === null, path, 'null');
+    else if (kind === 'int' || kind === 'long') this.#long(integerOf(value, kind, path));
+    else if (kind === 'float' || kind === 'double') this.#floatingPoint(value, kind, path);
     else if (kind === 'boolean') {
-      need(typeof value === 'boolean', path, 'true or false');
+      ensure(typeof value === 'boolean', path, 'true or false');
       this.parts.push(Buffer.of(value === true ? 1 : 0));
     } else {
-      need(typeof value === 'string', path, kind === 'string' ? 'a text' : 'a string with a character for each byte');
+      ensure(typeof value === 'string', path, kind === 'string' ? 'a text' : 'a string with a character for each byte');
       this.#bytes(Buffer.from(value as string, kind === 'string' ? 'utf8' : 'latin1'));
     }
   }
 
   #record(schema: AvroRecord, value: unknown, path: string): void {
-    need(isObject(value), path, 'an object');
+    ensure(isObject(value), path, 'an object');
     const fields = value as Record<string, unknown>;
     for (const field of schema.fields) {
       const at = `${path}/${field.name}`;
@@ -84,12 +84,12 @@ class Writer {
       else if (field.default === undefined) throw invalid(`${at} is missing`);
       else if (this.#attempts !== undefined && ++this.#attempts.steps > maxAttempts)
         throw invalid(`${at} has defaults that are nested too deeply`);
-      else this.#fallback(field.type, withPlainNumbers(field.default.value), at);
+      else this.#writeDefault(field.type, withPlainNumbers(field.default.value), at);
     }
   }
 
   /** The default of a union is a value of one of its branches, written without the branch's name. */
-  #fallback(schema: AvroSchema, value: unknown, path: string): void {
+  #writeDefault(schema: AvroSchema, value: unknown, path: string): void {
     if (schema.kind !== 'union') {
       this.write(schema, value, path);
       return;
@@ -114,7 +114,7 @@ class Writer {
     const names = schema.branches.map(branchName);
     const [name, ...others] = value === null ? ['null'] : isObject(value) ? Object.keys(value) : [];
     const index = others.length > 0 || name === undefined ? -1 : names.indexOf(name);
-    need(index >= 0, path, `{"TYPE": value} with one of the types ${names.join(', ')}`);
+    ensure(index >= 0, path, `{"TYPE": value} with one of the types ${names.join(', ')}`);
     this.#long(BigInt(index));
     this.write(schema.branches[index]!, value === null ? null : (value as Record<string, unknown>)[name!], path);
   }
@@ -132,8 +132,8 @@ class Writer {
     this.parts.push(bytes);
   }
 
-  #fraction(value: unknown, kind: 'float' | 'double', path: string): void {
-    need(
+  #floatingPoint(value: unknown, kind: 'float' | 'double', path: string): void {
+    ensure(
       typeof value === 'number' || value === 'NaN' || value === 'Infinity' || value === '-Infinity',
       path,
       'a number',
@@ -186,7 +186,7 @@ class Reader {
       case 'fixed':
         return this.#take(schema.size).toString('latin1');
       case 'enum':
-        return this.#one(schema.symbols);
+        return this.#readChoice(schema.symbols);
       case 'array': {
         const items: unknown[] = [];
         this.#blocks(() => items.push(this.read(schema.items, level + 1)));
@@ -198,7 +198,7 @@ class Reader {
         return Object.fromEntries(entries);
       }
       case 'union': {
-        const branch = this.#one(schema.branches);
+        const branch = this.#readChoice(schema.branches);
         const value = this.read(branch, level + 1);
         return branch.kind === 'null' ? null : { [branchName(branch)]: value };
       }
@@ -207,7 +207,7 @@ class Reader {
     }
   }
 
-  #one<Item>(items: readonly Item[]): Item {
+  #readChoice<Item>(items: readonly Item[]): Item {
     const item = items[Number(this.#long())];
     if (item === undefined) throw invalid('a branch or symbol that the schema lacks');
     return item;
@@ -260,14 +260,14 @@ function numberOf(value: bigint): number | bigint {
   return Number.isSafeInteger(number) ? number : value;
 }
 
-function wholeOf(value: unknown, kind: 'int' | 'long', path: string): bigint {
-  need((typeof value === 'number' && Number.isInteger(value)) || typeof value === 'bigint', path, 'a whole number');
+function integerOf(value: unknown, kind: 'int' | 'long', path: string): bigint {
+  ensure((typeof value === 'number' && Number.isInteger(value)) || typeof value === 'bigint', path, 'a whole number');
   const whole = BigInt(value as number | bigint);
-  need(BigInt.asIntN(kind === 'int' ? 32 : 64, whole) === whole, path, `a number of type ${kind}`);
+  ensure(BigInt.asIntN(kind === 'int' ? 32 : 64, whole) === whole, path, `a number of type ${kind}`);
   return whole;
 }
 
-function need(isSo: boolean, path: string, what: string): void {
+function ensure(isSo: boolean, path: string, what: string): void {
   if (!isSo) throw invalid(`${path === '' ? 'the value' : path} is not ${what}`);
 }
 

@@ -1,11 +1,11 @@
-import type { Dependency, Incompatibility, ParsedSchema, Steps } from '../schema-format.ts';
+import type { Dependency, Incompatibility, ParsedSchema, StepBudget } from '../schema-format.ts';
 import { checkDefaults } from './check-defaults.ts';
 import { decodeAvro, encodeAvro } from './codec.ts';
 import { normalizedAvro } from './normalize.ts';
 import { readAvroSchema } from './read-schema.ts';
 import { readableAvro } from './readable.ts';
 import type { AvroNamed, AvroSchema } from './schema.ts';
-import { unreadableByAvro } from './unreadable.ts';
+import { avroIncompatibilities } from './unreadable.ts';
 import { writeAvroSchema } from './write-schema.ts';
 
 export function parseAvro(schema: string, dependencies: readonly Dependency[], isNew: boolean): ParsedAvro {
@@ -35,8 +35,8 @@ class ParsedAvro implements ParsedSchema {
     return writeAvroSchema(normalizedAvro(this.schema, others), this.known);
   }
 
-  unreadable(writer: ParsedSchema, steps?: Steps): Incompatibility[] {
-    return unreadableByAvro(this.schema, (writer as ParsedAvro).schema, steps);
+  unreadable(writer: ParsedSchema, steps?: StepBudget): Incompatibility[] {
+    return avroIncompatibilities(this.schema, (writer as ParsedAvro).schema, steps);
   }
 
   encode(value: unknown): Uint8Array {

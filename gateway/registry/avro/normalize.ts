@@ -1,4 +1,4 @@
-import { WrittenNumber } from '../../http/json-text.ts';
+import { RawNumber } from '../../http/json-text.ts';
 import { isObject } from '../json/node.ts';
 import { isNumber } from '../json/numbers.ts';
 import { type AvroField, type AvroNamed, type AvroSchema, isNamed, type Properties } from './schema.ts';
@@ -17,7 +17,7 @@ export function normalizedAvro(schema: AvroSchema, done = new Map<AvroNamed, Avr
   const known = done.get(schema);
   if (known !== undefined) return known;
   const common = { properties, aliases: schema.aliases.toSorted(), doc: schema.doc === '' ? undefined : schema.doc };
-  if (schema.kind !== 'record') return remembered(schema, { ...schema, ...common }, done);
+  if (schema.kind !== 'record') return memoize(schema, { ...schema, ...common }, done);
   const record = { ...schema, ...common, isError: false, fields: [] as AvroField[] };
   done.set(schema, record);
   for (const field of schema.fields) {
@@ -32,7 +32,7 @@ export function normalizedAvro(schema: AvroSchema, done = new Map<AvroNamed, Avr
   return record;
 }
 
-function remembered(schema: AvroNamed, normalized: AvroNamed, done: Map<AvroNamed, AvroNamed>): AvroNamed {
+function memoize(schema: AvroNamed, normalized: AvroNamed, done: Map<AvroNamed, AvroNamed>): AvroNamed {
   done.set(schema, normalized);
   return normalized;
 }
@@ -58,7 +58,7 @@ function typedDefault(type: AvroSchema, value: unknown): unknown {
   if (type.kind === 'union') return typedDefault(type.branches[0] ?? type, value);
   if ((type.kind === 'float' || type.kind === 'double') && isNumber(value)) {
     const number = type.kind === 'float' ? nearestFloat(Number(value)) : Number(value);
-    return Number.isFinite(number) ? new WrittenNumber(String(number)) : number;
+    return Number.isFinite(number) ? new RawNumber(String(number)) : number;
   }
   if (type.kind === 'array') return Array.isArray(value) ? value.map((each) => typedDefault(type.items, each)) : value;
   if (!isObject(value)) return value;

@@ -1,4 +1,4 @@
-import { WrittenNumber, writeJson } from '../../http/json-text.ts';
+import { RawNumber, writeJson } from '../../http/json-text.ts';
 import { isObject } from '../json/node.ts';
 import { InvalidSchema } from '../schema-format.ts';
 import { type Definition, definitionsIn } from './definitions.ts';
@@ -42,17 +42,17 @@ export function readAvroSchema(text: string, names: Map<string, AvroNamed>, isSt
 
 class SchemaReader {
   private readonly names: Map<string, AvroNamed>;
-  private readonly whole: unknown;
+  private readonly root: unknown;
   private readonly isStrict: boolean;
   /** Computed lazily, because few schemas have forward references. */
   private definitions: ReadonlyMap<string, Definition> | undefined;
   /** Types parsed early because of a forward reference. */
-  private readonly readBefore = new Map<unknown, AvroSchema>();
+  private readonly parsedEarly = new Map<unknown, AvroSchema>();
 
   constructor(names: Map<string, AvroNamed>, whole: unknown, isStrict: boolean) {
     this.isStrict = isStrict;
     this.names = names;
-    this.whole = whole;
+    this.root = whole;
   }
 
   read(node: unknown, namespace: string, level: number): AvroSchema {
@@ -60,14 +60,14 @@ class SchemaReader {
     if (typeof node === 'string') return this.named(node, namespace, level);
     if (Array.isArray(node)) return this.union(node, namespace, level);
     if (!isObject(node)) throw new InvalidSchema(`no schema: ${quoted(node)}`);
-    const known = this.readBefore.get(node);
+    const known = this.parsedEarly.get(node);
     if (known !== undefined) return known;
     const { type } = node;
     if (type === 'record' || type === 'error') return this.record(node, namespace, level);
     if (type === 'enum') return this.enum(node, namespace);
     if (type === 'fixed') return this.fixed(node, namespace);
     if (type === 'array' || type === 'map') return this.collection(node, type, namespace, level);
-    if (isPrimitive.has(type)) return { kind: type as Primitive, properties: othersOf(node, typeFields) };
+    if (isPrimitive.has(type)) return { kind: type as Primitive, properties: extraProperties(node, typeFields) };
     if (type === undefined) throw new InvalidSchema(`no type: ${quoted(node)}`);
     // {"type": {"type": "string"}} and {"type": "a.name"} mean the same as the inner type alone.
     return this.read(type, namespace, level + 1);
@@ -78,11 +78,11 @@ class SchemaReader {
     const fullName = qualify(name, namespace);
     const known = this.names.get(fullName) ?? this.names.get(name);
     if (known !== undefined) return known;
-    this.definitions ??= definitionsIn(this.whole);
+    this.definitions ??= definitionsIn(this.root);
     const definition = this.definitions.get(fullName);
     if (definition === undefined) throw new InvalidSchema(`undefined name: ${quoted(name)}`);
     const schema = this.read(definition.node, definition.namespace, level + 1);
-    this.readBefore.set(definition.node, schema);
+    this.parsedEarly.set(definition.node, schema);
     return schema;
   }
 
@@ -102,7 +102,7 @@ class SchemaReader {
     const within = kind === 'array' ? 'items' : 'values';
     if (node[within] === undefined) throw new InvalidSchema(`${kind} has no ${within}: ${quoted(node)}`);
     const schema = this.read(node[within], namespace, level + 1);
-    const properties = othersOf(node, typeFields);
+    const properties = extraProperties(node, typeFields);
     return kind === 'array' ? { kind, items: schema, properties } : { kind, values: schema, properties };
   }
 
@@ -119,7 +119,7 @@ class SchemaReader {
       seen.add(field.name);
       record.fields.push(field);
     }
-    return known === undefined ? record : again(known, record);
+    return known === undefined ? record : checkRedefinition(known, record);
   }
 
   private field(node: unknown, record: AvroRecord, level: number): AvroField {
@@ -137,7 +137,7 @@ class SchemaReader {
       doc: docOf(node),
       default: node.default === undefined ? undefined : { value: defaultOf(type, node.default) },
       order,
-      properties: othersOf(node, fieldFields),
+      properties: extraProperties(node, fieldFields),
     };
   }
 
@@ -168,19 +168,19 @@ class SchemaReader {
     if (isPrimitive.has(name)) throw new InvalidSchema(`schemas may not be named after primitive types: ${name}`);
     const aliases = textsOf(node.aliases, `aliases of ${name}`).map((each) => qualify(each, namespaceOf(name)));
     const known = node.type === 'enum' ? [...typeFields, 'default'] : typeFields;
-    return { name, aliases, doc: docOf(node), properties: othersOf(node, known) };
+    return { name, aliases, doc: docOf(node), properties: extraProperties(node, known) };
   }
 
   private define(schema: AvroEnum | AvroFixed): AvroSchema {
     const known = this.names.get(schema.name);
-    if (known !== undefined) return again(known, schema);
+    if (known !== undefined) return checkRedefinition(known, schema);
     this.names.set(schema.name, schema);
     return schema;
   }
 }
 
 /** Accepts an identical redefinition, and returns the first definition. */
-function again(known: AvroNamed, schema: AvroNamed): AvroNamed {
+function checkRedefinition(known: AvroNamed, schema: AvroNamed): AvroNamed {
   if (!isSameType(known, schema)) throw new InvalidSchema(`cannot define ${schema.name} again`);
   return known;
 }
@@ -200,7 +200,7 @@ function docOf({ doc }: Node): string | undefined {
   return typeof doc === 'string' ? doc : undefined;
 }
 
-function othersOf(node: Node, known: readonly string[]): Properties {
+function extraProperties(node: Node, known: readonly string[]): Properties {
   return Object.fromEntries(Object.entries(node).filter(([name]) => !known.includes(name)));
 }
 
@@ -212,7 +212,7 @@ function quoted(value: unknown): string {
 /** A floating-point default may be a string, because JSON cannot otherwise express NaN. */
 function defaultOf({ kind }: AvroSchema, value: unknown): unknown {
   if (kind !== 'float' && kind !== 'double') return value;
-  const number = typeof value === 'string' ? javaNumber(value) : value instanceof WrittenNumber ? Number(value) : null;
+  const number = typeof value === 'string' ? javaNumber(value) : value instanceof RawNumber ? Number(value) : null;
   if (typeof number !== 'number') return value;
-  return Number.isFinite(number) ? new WrittenNumber(String(number)) : number;
+  return Number.isFinite(number) ? new RawNumber(String(number)) : number;
 }

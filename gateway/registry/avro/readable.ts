@@ -31,12 +31,12 @@ const shownBy: Readonly<Record<string, Show>> = {
   date: (value) => secondsText(BigInt(value) * dayInSeconds)?.slice(0, 10),
   'time-millis': (value) => timeOfDay(BigInt(value), 3),
   'time-micros': (value) => timeOfDay(BigInt(value), 6),
-  'timestamp-millis': (value) => withZone(momentText(BigInt(value), 3)),
-  'timestamp-micros': (value) => withZone(momentText(BigInt(value), 6)),
-  'timestamp-nanos': (value) => withZone(momentText(BigInt(value), 9)),
-  'local-timestamp-millis': (value) => momentText(BigInt(value), 3),
-  'local-timestamp-micros': (value) => momentText(BigInt(value), 6),
-  'local-timestamp-nanos': (value) => momentText(BigInt(value), 9),
+  'timestamp-millis': (value) => withZone(timestampText(BigInt(value), 3)),
+  'timestamp-micros': (value) => withZone(timestampText(BigInt(value), 6)),
+  'timestamp-nanos': (value) => withZone(timestampText(BigInt(value), 9)),
+  'local-timestamp-millis': (value) => timestampText(BigInt(value), 3),
+  'local-timestamp-micros': (value) => timestampText(BigInt(value), 6),
+  'local-timestamp-nanos': (value) => timestampText(BigInt(value), 9),
 };
 /** The underlying types allowed for a logical type. */
 const kindsOf = (name: string): readonly string[] => {
@@ -68,7 +68,7 @@ function hexOf(bytes: string): string {
 }
 
 /** `value` is the time since 1970 in units of 10^-digits seconds. */
-function momentText(value: bigint, digits: number): string | undefined {
+function timestampText(value: bigint, digits: number): string | undefined {
   const perSecond = 10n ** BigInt(digits);
   const rest = ((value % perSecond) + perSecond) % perSecond;
   const whole = secondsText((value - rest) / perSecond);
@@ -79,7 +79,7 @@ const dayInSeconds = 86_400n;
 
 function timeOfDay(value: bigint, digits: number): string | undefined {
   const isInDay = value >= 0n && value < dayInSeconds * 10n ** BigInt(digits);
-  return isInDay ? momentText(value, digits)?.slice(11) : undefined;
+  return isInDay ? timestampText(value, digits)?.slice(11) : undefined;
 }
 
 /** Formats as `2026-12-24T03:10:00`, or returns undefined if the year is out of range. */

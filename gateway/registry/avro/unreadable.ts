@@ -1,4 +1,4 @@
-import { type Incompatibility, Steps } from '../schema-format.ts';
+import { type Incompatibility, StepBudget } from '../schema-format.ts';
 import {
   type AvroEnum,
   type AvroField,
@@ -21,7 +21,11 @@ const promoted: Readonly<Record<string, readonly string[]>> = {
 /**
  * The reasons why the reader schema cannot read the writer's data under Avro's resolution rules. Throws TooManySteps.
  */
-export function unreadableByAvro(reader: AvroSchema, writer: AvroSchema, steps = new Steps()): Incompatibility[] {
+export function avroIncompatibilities(
+  reader: AvroSchema,
+  writer: AvroSchema,
+  steps = new StepBudget(),
+): Incompatibility[] {
   const reasons: Incompatibility[] = [];
   new Comparison(steps).reads(reader, writer, '/', reasons);
   return reasons;
@@ -34,11 +38,11 @@ type Reasons = Incompatibility[] | null;
  * Records can be recursive and reused, so each pair is compared at most once for the reasons and once for the result.
  */
 class Comparison {
-  readonly #responses = new Map<AvroRecord, Map<AvroRecord, boolean>>();
-  readonly #told = new Set<AvroRecord>();
-  readonly #steps: Steps;
+  readonly #results = new Map<AvroRecord, Map<AvroRecord, boolean>>();
+  readonly #reported = new Set<AvroRecord>();
+  readonly #steps: StepBudget;
 
-  constructor(steps: Steps) {
+  constructor(steps: StepBudget) {
     this.#steps = steps;
   }
 
@@ -47,21 +51,26 @@ class Comparison {
     if (writer.kind === 'union') {
       return all(writer.branches, into, (branch, index) =>
         reader.kind === 'union'
-          ? this.#branchFor(reader, branch, inside(path, index), into)
+          ? this.#branchFor(reader, branch, childPath(path, index), into)
           : this.reads(reader, branch, path, into),
       );
     }
     if (reader.kind === 'union') return this.#branchFor(reader, writer, path, into);
     if (reader.kind === writer.kind) return this.#sameKind(reader, writer, path, into);
     if (promoted[reader.kind]?.includes(writer.kind)) return true;
-    return wrong('TYPE_MISMATCH', path, `reads ${reader.kind}, and the old schema writes ${writer.kind}`, into);
+    return reportMismatch(
+      'TYPE_MISMATCH',
+      path,
+      `reads ${reader.kind}, and the old schema writes ${writer.kind}`,
+      into,
+    );
   }
 
   #sameKind(reader: AvroSchema, writer: AvroSchema, path: string, into: Reasons): boolean {
     if (reader.kind === 'array' && writer.kind === 'array')
-      return this.reads(reader.items, writer.items, inside(path, 'items'), into);
+      return this.reads(reader.items, writer.items, childPath(path, 'items'), into);
     if (reader.kind === 'map' && writer.kind === 'map')
-      return this.reads(reader.values, writer.values, inside(path, 'values'), into);
+      return this.reads(reader.values, writer.values, childPath(path, 'values'), into);
     if (reader.kind === 'record' && writer.kind === 'record') return this.#records(reader, writer, path, into);
     if (reader.kind === 'enum' && writer.kind === 'enum') {
       this.#steps.take(reader.symbols.length + writer.symbols.length);
@@ -72,36 +81,36 @@ class Comparison {
     const isSame = isSameName(reader, writer, path, into);
     if (reader.size === writer.size) return isSame;
     const reason = `has ${reader.size} bytes, and ${writer.size} in the old schema`;
-    return wrong('FIXED_SIZE_MISMATCH', inside(path, 'size'), reason, into);
+    return reportMismatch('FIXED_SIZE_MISMATCH', childPath(path, 'size'), reason, into);
   }
 
   #branchFor(reader: AvroUnion, writer: AvroSchema, path: string, into: Reasons): boolean {
     if (reader.branches.some((branch) => this.reads(branch, writer, path, null))) return true;
     const type = 'name' in writer ? writer.name : writer.kind;
     const reason = `is a union without a branch that reads ${type} of the old schema`;
-    return wrong('MISSING_UNION_BRANCH', path, reason, into);
+    return reportMismatch('MISSING_UNION_BRANCH', path, reason, into);
   }
 
   #records(reader: AvroRecord, writer: AvroRecord, path: string, into: Reasons): boolean {
     // Fast path: most pairs of union branches have different names.
     if (into === null && !isSameName(reader, writer, path, null)) return false;
-    const responses = this.#responses.get(reader) ?? new Map<AvroRecord, boolean>();
-    this.#responses.set(reader, responses);
+    const responses = this.#results.get(reader) ?? new Map<AvroRecord, boolean>();
+    this.#results.set(reader, responses);
     const known = responses.get(writer);
-    if (known !== undefined && (into === null || this.#told.has(reader))) return known;
+    if (known !== undefined && (into === null || this.#reported.has(reader))) return known;
     // If the same pair occurs again inside itself, it counts as readable.
     responses.set(writer, true);
-    if (into !== null) this.#told.add(reader);
+    if (into !== null) this.#reported.add(reader);
     this.#steps.take(writer.fields.length);
     const written = new Map(writer.fields.map((field) => [field.name, field]));
     const isSame = isSameName(reader, writer, path, into);
     const fieldsAreRead = all(reader.fields, into, (field, index) => {
-      const at = inside(inside(path, 'fields'), index);
+      const at = childPath(childPath(path, 'fields'), index);
       const source = sourceOf(field, written);
-      if (source !== undefined) return this.reads(field.type, source.type, inside(at, 'type'), into);
+      if (source !== undefined) return this.reads(field.type, source.type, childPath(at, 'type'), into);
       if (field.default !== undefined) return true;
       const reason = `(field ${field.name}) has no default, and the old schema lacks it`;
-      return wrong('READER_FIELD_MISSING_DEFAULT_VALUE', at, reason, into);
+      return reportMismatch('READER_FIELD_MISSING_DEFAULT_VALUE', at, reason, into);
     });
     responses.set(writer, isSame && fieldsAreRead);
     return isSame && fieldsAreRead;
@@ -127,7 +136,7 @@ function isSameName(reader: AvroNamed, writer: AvroNamed, path: string, into: Re
   if (shortName(reader.name) === shortName(writer.name) || reader.aliases.includes(writer.name)) return true;
   if (into === null) return false;
   const reason = `is ${reader.name}, and ${writer.name} in the old schema`;
-  return wrong('NAME_MISMATCH', inside(path, 'name'), reason, into);
+  return reportMismatch('NAME_MISMATCH', childPath(path, 'name'), reason, into);
 }
 
 function hasSymbols(reader: AvroEnum, writer: AvroEnum, path: string, into: Reasons): boolean {
@@ -135,14 +144,14 @@ function hasSymbols(reader: AvroEnum, writer: AvroEnum, path: string, into: Reas
   const missing = writer.symbols.filter((symbol) => !known.has(symbol));
   if (missing.length === 0 || reader.default !== undefined) return true;
   const reason = `lacks symbols of the old schema, and has no default: ${missing.join(', ')}`;
-  return wrong('MISSING_ENUM_SYMBOLS', inside(path, 'symbols'), reason, into);
+  return reportMismatch('MISSING_ENUM_SYMBOLS', childPath(path, 'symbols'), reason, into);
 }
 
-function wrong(errorType: string, path: string, reason: string, into: Reasons): false {
+function reportMismatch(errorType: string, path: string, reason: string, into: Reasons): false {
   into?.push({ errorType, description: `${path} in the new schema ${reason}` });
   return false;
 }
 
-function inside(path: string, step: string | number): string {
+function childPath(path: string, step: string | number): string {
   return path === '/' ? `/${step}` : `${path}/${step}`;
 }

@@ -1,24 +1,29 @@
-import { type Comparing, type Reasons, unreadableRest } from './comparing.ts';
 import type { ArrayPart, Shape } from './shape.ts';
+import { compareAdditional, type Reasons, type ShapeComparer } from './shape-comparer.ts';
 
 /** The reasons why the reader may reject arrays that the writer accepts, excluding length limits. */
-export function unreadableArray(all: Comparing, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
+export function compareArrays(all: ShapeComparer, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
   return [
-    ...each(all, reader, writer, `${path}/items`),
-    ...first(all, reader, writer, `${path}/items`),
-    ...unreadableRest(all, 'ADDITIONAL_ITEMS', [reader.rest, writer.rest], `${path}/additionalItems`),
-    ...unreadableRest(all, 'UNEVALUATED_ITEMS', [reader.unevaluated, writer.unevaluated], `${path}/unevaluatedItems`),
+    ...compareItems(all, reader, writer, `${path}/items`),
+    ...comparePrefixItems(all, reader, writer, `${path}/items`),
+    ...compareAdditional(all, 'ADDITIONAL_ITEMS', [reader.rest, writer.rest], `${path}/additionalItems`),
+    ...compareAdditional(
+      all,
+      'UNEVALUATED_ITEMS',
+      [reader.unevaluated, writer.unevaluated],
+      `${path}/unevaluatedItems`,
+    ),
     ...contains(all, reader, writer, `${path}/contains`),
   ];
 }
 
-function each(all: Comparing, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
+function compareItems(all: ShapeComparer, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
   if (reader.each === undefined) return [];
   if (writer.each !== undefined) return all.compare(reader.each, writer.each, path);
   return all.wrong('SCHEMA_ADDED', path, 'is new, and the old schema accepts any items');
 }
 
-function first(all: Comparing, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
+function comparePrefixItems(all: ShapeComparer, reader: ArrayPart, writer: ArrayPart, path: string): Reasons {
   const count = Math.max(reader.first.length, writer.first.length);
   return Array.from({ length: count }, (_, index) => {
     const [now, then] = [reader.first[index], writer.first[index]];
@@ -28,9 +33,9 @@ function first(all: Comparing, reader: ArrayPart, writer: ArrayPart, path: strin
   }).flat();
 }
 
-function removal(all: Comparing, reader: ArrayPart, then: Shape, path: string): Reasons {
+function removal(all: ShapeComparer, reader: ArrayPart, then: Shape, path: string): Reasons {
   if (isOpen(reader) || then.kind === 'none') return [];
-  const other = otherItem(reader);
+  const other = additionalItemShape(reader);
   if (other === undefined)
     return all.wrong(
       'ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL',
@@ -46,12 +51,12 @@ function removal(all: Comparing, reader: ArrayPart, then: Shape, path: string): 
   ];
 }
 
-function addition(all: Comparing, writer: ArrayPart, now: Shape, path: string): Reasons {
+function addition(all: ShapeComparer, writer: ArrayPart, now: Shape, path: string): Reasons {
   if (isOpen(writer)) {
     if (now.kind === 'any') return [];
     return all.wrong('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', path, 'is new, and the old schema accepts any item there');
   }
-  const other = otherItem(writer);
+  const other = additionalItemShape(writer);
   const reasons = other === undefined ? [] : all.compare(now, other, path);
   if (reasons.length === 0) return [];
   const errorType = 'ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL';
@@ -59,7 +64,12 @@ function addition(all: Comparing, writer: ArrayPart, now: Shape, path: string): 
 }
 
 /** Confluent's registry ignores `contains`, but a reader would reject old data. */
-function contains(all: Comparing, { contains: now }: ArrayPart, { contains: then }: ArrayPart, path: string): Reasons {
+function contains(
+  all: ShapeComparer,
+  { contains: now }: ArrayPart,
+  { contains: then }: ArrayPart,
+  path: string,
+): Reasons {
   if (now === undefined) return [];
   if (then !== undefined && all.compare(now, then, path).length === 0) return [];
   return all.wrong('CONTAINS_CHANGED', path, 'needs an item that the old schema did not need');
@@ -70,7 +80,7 @@ function isOpen({ rest: others, unevaluated }: ArrayPart): boolean {
 }
 
 /** The schema for items after the prefix, or undefined if none are allowed. */
-function otherItem({ rest: others, unevaluated }: ArrayPart): Shape | undefined {
+function additionalItemShape({ rest: others, unevaluated }: ArrayPart): Shape | undefined {
   const schema = others ?? unevaluated;
   return schema?.kind === 'none' ? undefined : schema;
 }

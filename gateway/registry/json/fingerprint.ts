@@ -11,7 +11,8 @@ const known = new WeakMap<object, string>();
 export function fingerprintOf(value: unknown): string {
   if (isNumber(value)) return numberText(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const print = known.get(value) ?? short(Array.isArray(value) ? fingerprintOfList(value) : fingerprintOfObject(value));
+  const print =
+    known.get(value) ?? hashIfLong(Array.isArray(value) ? fingerprintOfList(value) : fingerprintOfObject(value));
   known.set(value, print);
   return print;
 }
@@ -25,6 +26,6 @@ function fingerprintOfObject(value: object): string {
   return `{${members.sort().join()}}`;
 }
 
-function short(text: string): string {
+function hashIfLong(text: string): string {
   return text.length <= shortText ? text : `#${hash('md5', text, 'base64')}`;
 }

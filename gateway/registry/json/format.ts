@@ -1,12 +1,12 @@
 import { readJsonText, writeJson } from '../../http/json-text.ts';
-import type { Dependency, Incompatibility, ParsedSchema, Steps } from '../schema-format.ts';
+import type { Dependency, Incompatibility, ParsedSchema, StepBudget } from '../schema-format.ts';
 import { compact } from './compact.ts';
 import type { JsonSchema } from './node.ts';
 import { readJsonFile } from './read-file.ts';
 import { JsonReferences } from './references.ts';
 import { type Shape, ShapeReader } from './shape.ts';
 import { sortedText } from './sorted-text.ts';
-import { unreadableByJson } from './unreadable.ts';
+import { jsonIncompatibilities } from './unreadable.ts';
 import { TimedValueCheck } from './value-misfits.ts';
 
 export function parseJsonSchema(text: string, dependencies: readonly Dependency[], isNew: boolean): ParsedSchema {
@@ -35,8 +35,8 @@ class ParsedJson implements ParsedSchema {
     return sortedText(this.schema);
   }
 
-  unreadable(writer: ParsedSchema, steps?: Steps, isLenient = false): Incompatibility[] {
-    return unreadableByJson(this.shape, (writer as ParsedJson).shape, steps, isLenient);
+  unreadable(writer: ParsedSchema, steps?: StepBudget, isLenient = false): Incompatibility[] {
+    return jsonIncompatibilities(this.shape, (writer as ParsedJson).shape, steps, isLenient);
   }
 
   encode(value: unknown): Uint8Array {

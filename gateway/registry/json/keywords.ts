@@ -1,6 +1,6 @@
 import type { Draft } from './drafts.ts';
 import { isObject, isSchema, type JsonObject } from './node.ts';
-import { compareNumbers, isNumber, isWhole } from './numbers.ts';
+import { compareNumbers, isInteger, isNumber } from './numbers.ts';
 import { isPattern } from './patterns.ts';
 
 /** A keyword's validity test, and its description for errors. */
@@ -11,7 +11,7 @@ const types: ReadonlySet<unknown> = new Set(['string', 'number', 'integer', 'boo
 const text: Rule = [(value) => typeof value === 'string', 'a text'];
 const flag: Rule = [(value) => typeof value === 'boolean', 'true or false'];
 const number: Rule = [isNumber, 'a number'];
-const count: Rule = [(value) => isNumber(value) && isWhole(value), 'a whole number'];
+const count: Rule = [(value) => isNumber(value) && isInteger(value), 'a whole number'];
 const schema: Rule = [isSchema, 'a schema'];
 const schemas: Rule = [listOf(isSchema), 'a list of schemas'];
 const texts: Rule = [listOf(text[0]), 'a list of strings'];
@@ -79,7 +79,10 @@ const ofDraft4: Readonly<Record<string, Rule | undefined>> = {
 const since2020: typeof ofDraft4 = { ...rules, items: schema };
 
 /** The first keyword with an invalid value and what was expected, or undefined. */
-export function wrongKeyword(node: JsonObject, { year }: Draft): readonly [keyword: string, what: string] | undefined {
+export function invalidKeyword(
+  node: JsonObject,
+  { year }: Draft,
+): readonly [keyword: string, what: string] | undefined {
   const own = year === 2013 ? ofDraft4 : year === 2020 ? since2020 : rules;
   for (const [keyword, value] of Object.entries(node)) {
     const rule = Object.hasOwn(own, keyword) ? own[keyword] : undefined;

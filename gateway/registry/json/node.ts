@@ -1,11 +1,11 @@
-import { WrittenNumber } from '../../http/json-text.ts';
+import { RawNumber } from '../../http/json-text.ts';
 
 /** A JSON Schema as it is written: `true` accepts everything, `false` nothing. */
 export type JsonSchema = boolean | JsonObject;
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof WrittenNumber);
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof RawNumber);
 }
 
 export function isSchema(value: unknown): value is JsonSchema {

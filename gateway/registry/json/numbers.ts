@@ -1,14 +1,14 @@
-import { WrittenNumber } from '../../http/json-text.ts';
+import { RawNumber } from '../../http/json-text.ts';
 
 /** A number as `readJsonText` gives it. */
-export type JsonNumber = number | bigint | WrittenNumber;
+export type JsonNumber = number | bigint | RawNumber;
 
 export function isNumber(value: unknown): value is JsonNumber {
-  return typeof value === 'number' || typeof value === 'bigint' || value instanceof WrittenNumber;
+  return typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber;
 }
 
 /** In JSON Schema, 1.0 is an integer. */
-export function isWhole(value: JsonNumber): boolean {
+export function isInteger(value: JsonNumber): boolean {
   if (typeof value === 'number') return Number.isInteger(value);
   return typeof value === 'bigint' || decimalOf(value).exponent >= 0;
 }

@@ -1,18 +1,18 @@
-import { type Comparing, type Reasons, unreadableRest } from './comparing.ts';
 import type { ObjectPart, Shape } from './shape.ts';
+import { compareAdditional, type Reasons, type ShapeComparer } from './shape-comparer.ts';
 
 type Objects = readonly [reader: ObjectPart, writer: ObjectPart];
 
 /** The reasons why the reader may reject objects that the writer accepts, excluding size limits. */
-export function unreadableObject(all: Comparing, reader: ObjectPart, writer: ObjectPart, path: string): Reasons {
+export function compareObjects(all: ShapeComparer, reader: ObjectPart, writer: ObjectPart, path: string): Reasons {
   const objects = [reader, writer] as const;
   return [
     ...properties(all, objects, `${path}/properties`),
     ...required(all, objects, `${path}/required`),
     ...dependencies(all, objects, `${path}/dependencies`),
     ...patterns(all, objects, `${path}/patternProperties`),
-    ...unreadableRest(all, 'ADDITIONAL_PROPERTIES', [reader.rest, writer.rest], `${path}/additionalProperties`),
-    ...unreadableRest(
+    ...compareAdditional(all, 'ADDITIONAL_PROPERTIES', [reader.rest, writer.rest], `${path}/additionalProperties`),
+    ...compareAdditional(
       all,
       'UNEVALUATED_PROPERTIES',
       [reader.unevaluated, writer.unevaluated],
@@ -21,7 +21,7 @@ export function unreadableObject(all: Comparing, reader: ObjectPart, writer: Obj
   ];
 }
 
-function properties(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
+function properties(all: ShapeComparer, [reader, writer]: Objects, path: string): Reasons {
   const removed = [...writer.properties].filter(([name]) => !reader.properties.has(name));
   return [
     ...removed.flatMap(([name, then]) => removal(all, reader, name, then, `${path}/${name}`)),
@@ -34,9 +34,9 @@ function properties(all: Comparing, [reader, writer]: Objects, path: string): Re
 }
 
 /** A removed property's values must now be valid as additional properties. */
-function removal(all: Comparing, reader: ObjectPart, name: string, then: Shape, path: string): Reasons {
+function removal(all: ShapeComparer, reader: ObjectPart, name: string, then: Shape, path: string): Reasons {
   if (isOpen(reader) || then.kind === 'none') return [];
-  const other = otherProperty(all, reader, name);
+  const other = additionalPropertyShape(all, reader, name);
   if (other === undefined)
     return all.wrong(
       'PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL',
@@ -53,7 +53,7 @@ function removal(all: Comparing, reader: ObjectPart, name: string, then: Shape, 
 }
 
 /** An added property may hold any value that the old schema allowed for additional properties. */
-function addition(all: Comparing, [reader, writer]: Objects, name: string, now: Shape, path: string): Reasons {
+function addition(all: ShapeComparer, [reader, writer]: Objects, name: string, now: Shape, path: string): Reasons {
   const isRequired = reader.required.has(name);
   const isDuty = isRequired && !now.hasDefault;
   if (isOpen(writer)) {
@@ -63,7 +63,7 @@ function addition(all: Comparing, [reader, writer]: Objects, name: string, now: 
     return all.wrong(errorType, path, 'is new, and the old schema accepts any value for it');
   }
   const errorType = 'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL';
-  const other = otherProperty(all, writer, name);
+  const other = additionalPropertyShape(all, writer, name);
   const reasons = other === undefined ? [] : all.compare(now, other, path);
   return [
     ...reasons,
@@ -73,7 +73,7 @@ function addition(all: Comparing, [reader, writer]: Objects, name: string, now: 
 }
 
 /** Required properties that are also new are reported by `addition`. */
-function required(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
+function required(all: ShapeComparer, [reader, writer]: Objects, path: string): Reasons {
   const added = [...reader.required].filter((name) => !writer.required.has(name));
   return added.flatMap((name) => {
     const now = reader.properties.get(name);
@@ -82,7 +82,7 @@ function required(all: Comparing, [reader, writer]: Objects, path: string): Reas
   });
 }
 
-function dependencies(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
+function dependencies(all: ShapeComparer, [reader, writer]: Objects, path: string): Reasons {
   const names = [...reader.neededNames].flatMap(([name, now]) => {
     const then = writer.neededNames.get(name);
     if (then === undefined) return all.wrong('DEPENDENCY_ARRAY_ADDED', `${path}/${name}`, 'is new');
@@ -99,7 +99,7 @@ function dependencies(all: Comparing, [reader, writer]: Objects, path: string): 
 }
 
 /** Confluent's registry ignores `patternProperties`, but a reader would reject old data. */
-function patterns(all: Comparing, [reader, writer]: Objects, path: string): Reasons {
+function patterns(all: ShapeComparer, [reader, writer]: Objects, path: string): Reasons {
   const changed = [...reader.patterns].flatMap(([pattern, { schema: now }]) => {
     const then = writer.patterns.get(pattern)?.schema ?? writer.rest;
     const isWider = then === undefined ? now.kind === 'any' : all.compare(now, then, path).length === 0;
@@ -123,7 +123,7 @@ function isOpen({ rest: others, unevaluated, patterns: special }: ObjectPart): b
 }
 
 /** The schema for a property that is not listed; undefined if there is none. */
-function otherProperty(all: Comparing, object: ObjectPart, name: string): Shape | undefined {
+function additionalPropertyShape(all: ShapeComparer, object: ObjectPart, name: string): Shape | undefined {
   for (const { matches, schema } of object.patterns.values()) if (all.isMatch(matches, name)) return schema;
   const schema = object.rest ?? object.unevaluated;
   return schema?.kind === 'none' ? undefined : schema;

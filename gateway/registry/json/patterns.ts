@@ -3,13 +3,13 @@ import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
 import { PatternEffortError } from '../../../engine/base/java-pattern/run.ts';
 
 /** An unanchored match. */
-export type Matches = (text: string) => boolean;
+export type TextMatcher = (text: string) => boolean;
 
 /**
  * Only for threads with a time limit, because a match may never finish. Has fallbacks for escapes that JavaScript's
  * Unicode mode rejects, and for Java-only syntax. Throws PatternError.
  */
-export function quickPattern(pattern: string): Matches {
+export function quickPattern(pattern: string): TextMatcher {
   const expression = expressionOf(pattern, 'u') ?? expressionOf(pattern, '');
   if (expression !== null) return (text) => expression.test(text);
   try {
@@ -34,7 +34,7 @@ function expressionOf(pattern: string, flags: string): RegExp | null {
  * For threads without a time limit. Exceeding the step limit counts as no match, and an unsupported pattern matches
  * nothing.
  */
-export function boundedPattern(pattern: string): Matches {
+export function boundedPattern(pattern: string): TextMatcher {
   try {
     return javaPattern(pattern);
   } catch (error) {
@@ -53,7 +53,7 @@ export function isPattern(pattern: string): boolean {
   }
 }
 
-function javaPattern(pattern: string): Matches {
+function javaPattern(pattern: string): TextMatcher {
   const whole = new JavaPattern(`[\\s\\S]*(?:${pattern})[\\s\\S]*`);
   return (text) => {
     try {

@@ -8,12 +8,12 @@ const maxLevels = 200;
 export function readJsonFile(text: string): JsonSchema {
   const value = readSchemaJson(text);
   if (!isSchema(value)) throw new InvalidSchema('a JSON Schema is an object, true or false');
-  checkLevels(value, 0);
+  checkDepth(value, 0);
   return value;
 }
 
-function checkLevels(value: unknown, level: number): void {
+function checkDepth(value: unknown, level: number): void {
   if (level > maxLevels) throw new InvalidSchema(`the schema has more than ${maxLevels} levels`);
   if (typeof value !== 'object' || value === null) return;
-  for (const each of Object.values(value)) checkLevels(each, level + 1);
+  for (const each of Object.values(value)) checkDepth(each, level + 1);
 }

@@ -52,7 +52,7 @@ export class JsonReferences {
     const address = name === '' ? base : (this.byName.get(name) ?? addressOf(name, base));
     const file = address === undefined ? undefined : this.byAddress.get(address);
     if (file === undefined || fragment === '') return file;
-    if (fragment.startsWith('/')) return at(file, fragment) ?? inDefinitions(file, fragment);
+    if (fragment.startsWith('/')) return resolvePointer(file, fragment) ?? inDefinitions(file, fragment);
     return this.byAddress.get(`${address}#${fragment}`) ?? this.byAddress.get(`${this.baseOf(file)}#${fragment}`);
   }
 
@@ -76,13 +76,13 @@ export class JsonReferences {
       if (base === nowhere && typeof value === 'boolean' && !this.byAddress.has(base)) this.byAddress.set(base, value);
       return;
     }
-    const own = isNames ? base : this.note(value, base);
+    const own = isNames ? base : this.register(value, base);
     for (const [key, each] of Object.entries(value))
       if (isNames || !ofValues.has(key)) this.enter(each, own, !isNames && ofNames.has(key));
   }
 
   /** Returns the schema's base URI. */
-  private note(schema: JsonObject, base: string): string {
+  private register(schema: JsonObject, base: string): string {
     const { idName, isRefAlone } = this.draft;
     const given = isRefAlone && typeof schema.$ref === 'string' ? undefined : schema[idName];
     const id = typeof given === 'string' ? given : undefined;
@@ -111,7 +111,7 @@ function splitOnce(reference: string): [string, string] {
   return place < 0 ? [reference, ''] : [reference.slice(0, place), reference.slice(place + 1)];
 }
 
-function at(file: JsonSchema, pointer: string): JsonSchema | undefined {
+function resolvePointer(file: JsonSchema, pointer: string): JsonSchema | undefined {
   let found: unknown = file;
   for (const step of pointer.slice(1).split('/')) {
     const key = decoded(step).replaceAll('~1', '/').replaceAll('~0', '~');
@@ -125,7 +125,7 @@ function at(file: JsonSchema, pointer: string): JsonSchema | undefined {
  * `$defs` replaced `definitions`, but many schemas mix the two. Like Confluent's registry, fall back to `definitions`.
  */
 function inDefinitions(file: JsonSchema, pointer: string): JsonSchema | undefined {
-  return pointer.startsWith('/$defs/') ? at(file, pointer.replace('$defs', 'definitions')) : undefined;
+  return pointer.startsWith('/$defs/') ? resolvePointer(file, pointer.replace('$defs', 'definitions')) : undefined;
 }
 
 /** Tolerates a literal percent sign in a name that is not percent-encoded. */

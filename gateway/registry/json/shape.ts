@@ -1,8 +1,8 @@
 import { InvalidSchema } from '../schema-format.ts';
 import { fingerprintOf } from './fingerprint.ts';
-import { wrongKeyword } from './keywords.ts';
+import { invalidKeyword } from './keywords.ts';
 import { entriesOf, isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts';
-import { boundedPattern, type Matches } from './patterns.ts';
+import { boundedPattern, type TextMatcher } from './patterns.ts';
 import type { JsonReferences } from './references.ts';
 import { JsonChecks } from './value-checks.ts';
 
@@ -55,7 +55,7 @@ export interface ObjectPart {
 }
 
 export interface PatternSchema {
-  readonly matches: Matches;
+  readonly matches: TextMatcher;
   readonly schema: Shape;
 }
 
@@ -119,7 +119,7 @@ export class ShapeReader {
   private readonly references: JsonReferences;
   private readonly isNew: boolean;
   private readonly checks: JsonChecks;
-  private readonly made = new Map<JsonObject, Shape>();
+  private readonly cache = new Map<JsonObject, Shape>();
   private readonly targets = new Map<JsonSchema, Target>();
   private readonly pending: Target[] = [];
   /** The path of the schema being read. */
@@ -143,19 +143,19 @@ export class ShapeReader {
 
   private of(schema: JsonSchema): Shape {
     if (!isObject(schema)) return this.shape({ kind: schema ? 'any' : 'none' }, schema);
-    const known = this.made.get(schema);
+    const known = this.cache.get(schema);
     if (known !== undefined) return known;
     this.check(schema);
     const parts = this.partsOf(schema);
     const [only] = parts;
     const part: Part = parts.length > 1 ? this.joined(parts, schema) : (only ?? { kind: 'any' });
     const shape = this.shape(part, schema);
-    this.made.set(schema, shape);
+    this.cache.set(schema, shape);
     return shape;
   }
 
   private check(node: JsonObject): void {
-    const wrong = this.isNew ? wrongKeyword(node, this.references.draft) : undefined;
+    const wrong = this.isNew ? invalidKeyword(node, this.references.draft) : undefined;
     if (wrong !== undefined) throw new InvalidSchema(`${this.keywordPath(wrong[0])} must be ${wrong[1]}`);
   }
 
@@ -252,8 +252,8 @@ export class ShapeReader {
       limits: node,
       properties: new Map(this.map(node, 'properties')),
       patterns: new Map(patterns.map(([name, schema]) => [name, { matches: boundedPattern(name), schema }])),
-      rest: this.limiting(node, 'additionalProperties'),
-      unevaluated: this.limiting(node, 'unevaluatedProperties'),
+      rest: this.constraintOf(node, 'additionalProperties'),
+      unevaluated: this.constraintOf(node, 'unevaluatedProperties'),
       required: new Set(textsOf(node.required)),
       neededNames: new Map(
         needed.flatMap(([name, names]) =>
@@ -271,21 +271,21 @@ export class ShapeReader {
       : Array.isArray(node.items)
         ? this.list(node, 'items')
         : [];
-    const items = this.limiting(node, 'items');
+    const items = this.constraintOf(node, 'items');
     const isForRest = Array.isArray(node.prefixItems) || (items?.kind === 'none' && this.references.draft.year > 2019);
     return {
       kind: 'array',
       limits: node,
       first,
       each: isForRest ? undefined : items,
-      rest: isForRest ? items : this.limiting(node, 'additionalItems'),
-      unevaluated: this.limiting(node, 'unevaluatedItems'),
-      contains: this.limiting(node, 'contains'),
+      rest: isForRest ? items : this.constraintOf(node, 'additionalItems'),
+      unevaluated: this.constraintOf(node, 'unevaluatedItems'),
+      contains: this.constraintOf(node, 'contains'),
     };
   }
 
   /** Also returns undefined for a schema that accepts everything. */
-  private limiting(node: JsonObject, keyword: string): Shape | undefined {
+  private constraintOf(node: JsonObject, keyword: string): Shape | undefined {
     const inner = this.inner(node, keyword);
     return inner?.kind === 'any' ? undefined : inner;
   }

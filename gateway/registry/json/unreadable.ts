@@ -1,13 +1,13 @@
-import { InvalidSchema, Steps } from '../schema-format.ts';
-import { unreadableArray } from './arrays.ts';
-import { Run } from './check-run.ts';
-import type { Comparing, Reasons } from './comparing.ts';
+import { InvalidSchema, StepBudget } from '../schema-format.ts';
+import { compareArrays } from './arrays.ts';
+import { Validation } from './check-run.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { narrowerLimits } from './limits.ts';
-import { unreadableObject } from './objects.ts';
+import { compareObjects } from './objects.ts';
 import { canPair } from './pairing.ts';
-import type { Matches } from './patterns.ts';
+import type { TextMatcher } from './patterns.ts';
 import type { CombinedPart, Shape } from './shape.ts';
+import type { Reasons, ShapeComparer } from './shape-comparer.ts';
 
 /** More reasons would not help to correct a schema, and there may be very many. */
 const maxReasons = 20;
@@ -33,7 +33,12 @@ const lenient: ReadonlySet<string> = new Set([
  * The reasons why a new schema is incompatible with an older one, by the rules of Confluent's registry.
  * docs/features/schema-registry.md lists the few deviations. Throws TooManySteps.
  */
-export function unreadableByJson(reader: Shape, writer: Shape, steps = new Steps(), isLenient = false): Reasons {
+export function jsonIncompatibilities(
+  reader: Shape,
+  writer: Shape,
+  steps = new StepBudget(),
+  isLenient = false,
+): Reasons {
   for (let refuted = new Pairs<Reasons>(); ; ) {
     const comparison = new Comparison(steps, isLenient, refuted);
     const reasons = comparison.compare(reader, writer, '#');
@@ -67,14 +72,14 @@ class Pairs<Value> {
  * Schemas can be recursive, so a pair is assumed compatible while it is being compared. If that proves wrong, the
  * comparison is rerun with the refuted pairs.
  */
-class Comparison implements Comparing {
+class Comparison implements ShapeComparer {
   hasAssumed = false;
-  private readonly steps: Steps;
+  private readonly steps: StepBudget;
   private readonly isLenient: boolean;
   private readonly refutedBefore: Pairs<Reasons>;
   private readonly known = new Pairs<Reasons | 'being compared'>();
 
-  constructor(steps: Steps, isLenient: boolean, refutedBefore: Pairs<Reasons>) {
+  constructor(steps: StepBudget, isLenient: boolean, refutedBefore: Pairs<Reasons>) {
     this.steps = steps;
     this.isLenient = isLenient;
     this.refutedBefore = refutedBefore;
@@ -89,7 +94,7 @@ class Comparison implements Comparing {
   }
 
   compare(reader: Shape, writer: Shape, path: string): Reasons {
-    const [now, then] = [referred(reader), referred(writer)];
+    const [now, then] = [dereference(reader), dereference(writer)];
     const known = this.known.get(now, then);
     if (known === 'being compared') {
       const refuted = this.refutedBefore.get(now, then);
@@ -109,7 +114,7 @@ class Comparison implements Comparing {
     return [{ errorType, description: `${path} in the new schema ${reason}` }];
   }
 
-  isMatch(pattern: Matches, name: string): boolean {
+  isMatch(pattern: TextMatcher, name: string): boolean {
     this.steps.take(stepsOfPattern);
     return pattern(name);
   }
@@ -119,7 +124,7 @@ class Comparison implements Comparing {
     if (reader.kind === 'missing' || writer.kind === 'missing') return [];
     if (this.isInBranch(reader, writer, path)) return [];
     const reasons = this.sameKind(reader, writer, path);
-    const isListing = reader.kind !== 'listed' && reasons.length > 0 && this.takesListed(reader, writer);
+    const isListing = reader.kind !== 'listed' && reasons.length > 0 && this.acceptsEnumValues(reader, writer);
     return isListing ? [] : reasons;
   }
 
@@ -135,13 +140,13 @@ class Comparison implements Comparing {
   }
 
   /** An enum can be replaced by any schema that accepts all its values. */
-  private takesListed({ source }: Shape, writer: Shape): boolean {
-    const values = listedBy(writer);
+  private acceptsEnumValues({ source }: Shape, writer: Shape): boolean {
+    const values = enumValuesOf(writer);
     if (values === undefined) return false;
     this.steps.take(values.length * stepsOfValue);
     try {
       const check = source.checks.of(source.schema);
-      return values.every((value) => check(value, this.run(), null) === null);
+      return values.every((value) => check(value, this.newValidation(), null) === null);
     } catch (error) {
       // The schema references one that is not in the registry.
       if (error instanceof InvalidSchema) return false;
@@ -149,8 +154,8 @@ class Comparison implements Comparing {
     }
   }
 
-  private run(): Run {
-    return new Run((pattern, text) => this.isMatch(pattern, text));
+  private newValidation(): Validation {
+    return new Validation((pattern, text) => this.isMatch(pattern, text));
   }
 
   private sameKind(reader: Shape, writer: Shape, path: string): Reasons {
@@ -161,11 +166,12 @@ class Comparison implements Comparing {
       return [...this.limits('number', reader, writer, path), ...narrowed];
     }
     if (reader.kind === 'object' && writer.kind === 'object')
-      return [...unreadableObject(this, reader, writer, path), ...this.limits('object', reader, writer, path)];
+      return [...compareObjects(this, reader, writer, path), ...this.limits('object', reader, writer, path)];
     if (reader.kind === 'array' && writer.kind === 'array')
-      return [...unreadableArray(this, reader, writer, path), ...this.limits('array', reader, writer, path)];
+      return [...compareArrays(this, reader, writer, path), ...this.limits('array', reader, writer, path)];
     if (reader.kind === 'combined' && writer.kind === 'combined') return this.combined(reader, writer, path);
-    if (reader.kind === 'listed' && writer.kind === 'listed') return this.listed(reader.values, writer.values, path);
+    if (reader.kind === 'listed' && writer.kind === 'listed')
+      return this.compareEnums(reader.values, writer.values, path);
     if (reader.kind === 'not' && writer.kind === 'not') {
       const isWider = this.compare(writer.excluded, reader.excluded, `${path}/not`).length === 0;
       return isWider ? [] : this.wrong('NOT_TYPE_EXTENDED', `${path}/not`, 'excludes more than the old schema');
@@ -177,7 +183,7 @@ class Comparison implements Comparing {
     return isSame ? [] : this.wrong('TYPE_CHANGED', path, 'has a different type than in the old schema');
   }
 
-  private listed(now: readonly unknown[], then: readonly unknown[], path: string): Reasons {
+  private compareEnums(now: readonly unknown[], then: readonly unknown[], path: string): Reasons {
     this.steps.take(now.length + then.length);
     const accepted = new Set(now.map(fingerprintOf));
     if (then.every((value) => accepted.has(fingerprintOf(value)))) return [];
@@ -223,14 +229,14 @@ function keyOf({ kind, source }: Shape): string {
 }
 
 /** A superset of the accepted values, if the schema enumerates them. */
-function listedBy(shape: Shape): readonly unknown[] | undefined {
+function enumValuesOf(shape: Shape): readonly unknown[] | undefined {
   if (shape.kind === 'listed') return shape.values;
   if (shape.kind !== 'combined' || shape.by !== 'all') return undefined;
-  return shape.members.map(listedBy).find((values) => values !== undefined);
+  return shape.members.map(enumValuesOf).find((values) => values !== undefined);
 }
 
 /** Follows a chain of references. A cycle imposes no constraint. */
-function referred(shape: Shape): Shape {
+function dereference(shape: Shape): Shape {
   const seen = new Set<Shape>();
   let end = shape;
   while (end.kind === 'reference' && !seen.has(end)) {

@@ -1,13 +1,13 @@
 import { InvalidSchema } from '../schema-format.ts';
-import { type JsonCheck, Seen } from './check-run.ts';
+import { EvaluatedKeys, type JsonCheck } from './check-run.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { entriesOf, isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts';
-import { isNumber, isWhole, type JsonNumber } from './numbers.ts';
-import type { Matches } from './patterns.ts';
+import { isInteger, isNumber, type JsonNumber } from './numbers.ts';
+import type { TextMatcher } from './patterns.ts';
 import type { JsonReferences } from './references.ts';
 import { limitChecks } from './value-limits.ts';
 
-const accepted: JsonCheck = () => null;
+const acceptAll: JsonCheck = () => null;
 
 /**
  * Builds JSON Schema validators without generating code, in memory linear in the schema's size. All drafts are
@@ -15,29 +15,29 @@ const accepted: JsonCheck = () => null;
  */
 export class JsonChecks {
   private readonly references: JsonReferences;
-  private readonly patternOf: (pattern: string) => Matches;
-  private readonly made = new Map<JsonObject, JsonCheck>();
+  private readonly patternOf: (pattern: string) => TextMatcher;
+  private readonly cache = new Map<JsonObject, JsonCheck>();
 
-  constructor(references: JsonReferences, patternOf: (pattern: string) => Matches) {
+  constructor(references: JsonReferences, patternOf: (pattern: string) => TextMatcher) {
     this.references = references;
     this.patternOf = patternOf;
   }
 
   /** Throws InvalidSchema. */
   of(schema: unknown): JsonCheck {
-    if (!isSchema(schema) || schema === true) return accepted;
+    if (!isSchema(schema) || schema === true) return acceptAll;
     if (schema === false) return () => 'must not be present';
-    const known = this.made.get(schema);
+    const known = this.cache.get(schema);
     if (known !== undefined) return known;
     const check = this.make(schema);
-    this.made.set(schema, check);
+    this.cache.set(schema, check);
     return check;
   }
 
   private make(schema: JsonObject): JsonCheck {
     const referred = ['$ref', '$dynamicRef', '$recursiveRef'].flatMap((keyword) => {
       const reference = schema[keyword];
-      return typeof reference === 'string' ? this.referred(reference, schema, keyword !== '$ref') : [];
+      return typeof reference === 'string' ? this.referenceCheck(reference, schema, keyword !== '$ref') : [];
     });
     if (this.references.draft.isRefAlone && referred.length > 0) return referred[0]!;
     const checks = [
@@ -49,13 +49,13 @@ export class JsonChecks {
       ...referred,
       ...this.combined(schema),
     ];
-    const all = this.scoped(schema, inTurn(checks));
+    const all = this.scoped(schema, sequence(checks));
     const rest = ['unevaluatedProperties', 'unevaluatedItems'].filter((each) => isSchema(schema[each]));
-    return rest.length === 0 ? all : this.withRest(all, schema, rest);
+    return rest.length === 0 ? all : this.withUnevaluated(all, schema, rest);
   }
 
   /** Schemas can be recursive, so the target's check is built on first use. */
-  private referred(reference: string, from: JsonObject, isDynamic: boolean): JsonCheck {
+  private referenceCheck(reference: string, from: JsonObject, isDynamic: boolean): JsonCheck {
     const { references } = this;
     const target = references.find(reference, from);
     if (target === undefined) throw new InvalidSchema(`there is no schema ${reference}`);
@@ -95,11 +95,11 @@ export class JsonChecks {
     if (Array.isArray(required)) checks.push(requires(required));
     if (isSchema(propertyNames)) {
       const check = this.of(propertyNames);
-      checks.push(ofObjects((value, run) => first(Object.keys(value), (key) => run.within(key, check, key))));
+      checks.push(forObjects((value, run) => firstViolation(Object.keys(value), (key) => run.within(key, check, key))));
     }
     for (const [key, needed] of [dependentRequired, dependentSchemas, dependencies].flatMap(entriesOf)) {
       const check = Array.isArray(needed) ? requires(needed) : this.of(needed);
-      checks.push(ofObjects((value, run, seen) => (Object.hasOwn(value, key) ? check(value, run, seen) : null)));
+      checks.push(forObjects((value, run, seen) => (Object.hasOwn(value, key) ? check(value, run, seen) : null)));
     }
     if (['properties', 'patternProperties', 'additionalProperties'].some((each) => each in schema))
       checks.push(this.members(schema));
@@ -111,8 +111,8 @@ export class JsonChecks {
     const named = new Map(entriesOf(properties).map(([key, each]) => [key, this.of(each)]));
     const matching = entriesOf(patternProperties).map(([key, each]) => [this.patternOf(key), this.of(each)] as const);
     const others = additionalProperties === undefined ? null : this.of(additionalProperties);
-    return ofObjects((value, run, seen) =>
-      first(Object.keys(value), (key) => {
+    return forObjects((value, run, seen) =>
+      firstViolation(Object.keys(value), (key) => {
         const own = named.get(key);
         let isOther = own === undefined;
         let misfit = own === undefined ? null : run.within(key, own, value[key]);
@@ -137,7 +137,7 @@ export class JsonChecks {
     if (places.length > 0 || isSchema(rest)) {
       const others = isSchema(rest) ? this.of(rest) : null;
       checks.push(
-        ofLists((value, run, seen) => {
+        forArrays((value, run, seen) => {
           const count = others === null ? Math.min(places.length, value.length) : value.length;
           for (let index = 0; index < count; index++) {
             const misfit = run.within(index, places[index] ?? others!, value[index]);
@@ -148,22 +148,22 @@ export class JsonChecks {
         }),
       );
     }
-    if (isSchema(contains)) checks.push(this.containing(contains, schema));
+    if (isSchema(contains)) checks.push(this.containsCheck(contains, schema));
     if (uniqueItems === true)
       checks.push(
-        ofLists((value) =>
+        forArrays((value) =>
           new Set(value.map(fingerprintOf)).size < value.length ? 'must have no duplicate items' : null,
         ),
       );
     return checks;
   }
 
-  private containing(
+  private containsCheck(
     contains: JsonSchema,
     { minContains = 1, maxContains = Number.POSITIVE_INFINITY }: JsonObject,
   ): JsonCheck {
     const check = this.of(contains);
-    return ofLists((value, run, seen) => {
+    return forArrays((value, run, seen) => {
       let count = 0;
       for (const [index, each] of value.entries()) {
         if (!run.accepts(check, each, null)) continue;
@@ -179,7 +179,7 @@ export class JsonChecks {
   private combined(schema: JsonObject): JsonCheck[] {
     const { allOf, anyOf, oneOf, not } = schema;
     const checks: JsonCheck[] = [];
-    if (Array.isArray(allOf)) checks.push(inTurn(allOf.map((each) => this.of(each))));
+    if (Array.isArray(allOf)) checks.push(sequence(allOf.map((each) => this.of(each))));
     for (const [branches, isOne] of [
       [anyOf, false],
       [oneOf, true],
@@ -189,7 +189,7 @@ export class JsonChecks {
       checks.push((value, run, seen) => {
         let count = 0;
         for (const branch of each) {
-          const own = seen && new Seen();
+          const own = seen && new EvaluatedKeys();
           if (!run.accepts(branch, value, own)) continue;
           if (own !== null) seen!.add(own);
           // When evaluated keys are tracked, all branches must run.
@@ -210,7 +210,7 @@ export class JsonChecks {
   private condition(schema: JsonObject): JsonCheck {
     const [condition, then, otherwise] = [schema.if, schema.then, schema.else].map((each) => this.of(each));
     return (value, run, seen) => {
-      const own = seen && new Seen();
+      const own = seen && new EvaluatedKeys();
       if (!run.accepts(condition!, value, own)) return otherwise!(value, run, seen);
       if (own !== null) seen!.add(own);
       return then!(value, run, seen);
@@ -218,16 +218,16 @@ export class JsonChecks {
   }
 
   /** Adds the `unevaluatedProperties` and `unevaluatedItems` checks. */
-  private withRest(all: JsonCheck, schema: JsonObject, keywords: readonly string[]): JsonCheck {
+  private withUnevaluated(all: JsonCheck, schema: JsonObject, keywords: readonly string[]): JsonCheck {
     const rests = keywords.map((each) => [each === 'unevaluatedItems', this.of(schema[each])] as const);
     return (value, run, outer) => {
-      const seen = new Seen();
+      const seen = new EvaluatedKeys();
       const misfit = all(value, run, seen);
       if (misfit !== null) return misfit;
       for (const [isOfItems, check] of rests) {
         if (!(isOfItems ? Array.isArray(value) : isObject(value))) continue;
         const left = Object.entries(value as object).filter(([key]) => !seen.keys.has(isOfItems ? Number(key) : key));
-        const found = first(left, ([key, each]) => run.within(key, check, each));
+        const found = firstViolation(left, ([key, each]) => run.within(key, check, each));
         if (found !== null) return found;
         for (const [key] of left) seen.keys.add(isOfItems ? Number(key) : key);
       }
@@ -237,7 +237,7 @@ export class JsonChecks {
   }
 }
 
-function inTurn(checks: readonly JsonCheck[]): JsonCheck {
+function sequence(checks: readonly JsonCheck[]): JsonCheck {
   if (checks.length === 1) return checks[0]!;
   return (value, run, seen) => {
     for (const check of checks) {
@@ -255,7 +255,7 @@ function typeChecks({ type, enum: values, ...schema }: JsonObject): JsonCheck[] 
     const misfit = `must be ${[...types].join(' or ')}`;
     checks.push((value) => {
       const own = typeOf(value);
-      return types.has(own) || (own === 'number' && types.has('integer') && isWhole(value as JsonNumber))
+      return types.has(own) || (own === 'number' && types.has('integer') && isInteger(value as JsonNumber))
         ? null
         : misfit;
     });
@@ -277,22 +277,22 @@ function oneOf(values: readonly unknown[], misfit: string): JsonCheck {
 }
 
 function requires(names: readonly unknown[]): JsonCheck {
-  return ofObjects((value) =>
-    first(names, (name) => (Object.hasOwn(value, String(name)) ? null : `must have the property ${name}`)),
+  return forObjects((value) =>
+    firstViolation(names, (name) => (Object.hasOwn(value, String(name)) ? null : `must have the property ${name}`)),
   );
 }
 
-function ofObjects(check: (value: JsonObject, ...rest: Rest) => string | null): JsonCheck {
+function forObjects(check: (value: JsonObject, ...rest: Rest) => string | null): JsonCheck {
   return (value, ...rest) => (isObject(value) ? check(value, ...rest) : null);
 }
 
-function ofLists(check: (value: readonly unknown[], ...rest: Rest) => string | null): JsonCheck {
+function forArrays(check: (value: readonly unknown[], ...rest: Rest) => string | null): JsonCheck {
   return (value, ...rest) => (Array.isArray(value) ? check(value, ...rest) : null);
 }
 
-type Rest = [run: Parameters<JsonCheck>[1], seen: Seen | null];
+type Rest = [run: Parameters<JsonCheck>[1], seen: EvaluatedKeys | null];
 
-function first<Item>(items: readonly Item[], misfitOf: (item: Item) => string | null): string | null {
+function firstViolation<Item>(items: readonly Item[], misfitOf: (item: Item) => string | null): string | null {
   for (const item of items) {
     const misfit = misfitOf(item);
     if (misfit !== null) return misfit;

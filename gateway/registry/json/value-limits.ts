@@ -46,13 +46,13 @@ function limitIn(schema: JsonObject, keyword: string): JsonNumber | undefined {
 /** Undefined for values of other types. */
 function sizeOf(value: unknown, type: 'number' | 'text' | 'list' | 'object'): JsonNumber | undefined {
   if (type === 'number') return isNumber(value) ? value : undefined;
-  if (type === 'text') return typeof value === 'string' ? characters(value) : undefined;
+  if (type === 'text') return typeof value === 'string' ? codePointCount(value) : undefined;
   if (type === 'list') return Array.isArray(value) ? value.length : undefined;
   return isObject(value) ? Object.keys(value).length : undefined;
 }
 
 /** Counts code points, so a surrogate pair is one character. */
-function characters(text: string): number {
+function codePointCount(text: string): number {
   let count = text.length;
   for (let index = 0; index < text.length - 1; index++) {
     if ((text.charCodeAt(index) & 0xfc00) !== 0xd800 || (text.charCodeAt(index + 1) & 0xfc00) !== 0xdc00) continue;

@@ -2,7 +2,7 @@ import { createContext, Script } from 'node:vm';
 import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { type Dependency, InvalidSchema } from '../schema-format.ts';
-import { Run } from './check-run.ts';
+import { Validation } from './check-run.ts';
 import { quickPattern } from './patterns.ts';
 import { readJsonFile } from './read-file.ts';
 import { JsonReferences } from './references.ts';
@@ -17,7 +17,7 @@ export function valueCheck(schema: string, dependencies: readonly Dependency[]):
   const others = dependencies.map(({ name, schema: text }) => ({ name, schema: readJsonFile(text) }));
   const check = new JsonChecks(new JsonReferences(root, others), quickPattern).of(root);
   return (value) => {
-    const run = new Run();
+    const run = new Validation();
     const misfit = check(value, run, null);
     if (misfit === null) return null;
     const path = run.path.toReversed().map((key) => `/${key}`);

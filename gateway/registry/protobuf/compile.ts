@@ -38,7 +38,7 @@ import {
 import { type Definition, nameIn } from './name-table.ts';
 import { escapedOctets } from './octets.ts';
 import { OptionCodec } from './options.ts';
-import { isScalar, realNumber, scalars, wholeNumber } from './scalars.ts';
+import { isScalar, parseInteger, parseReal, scalars } from './scalars.ts';
 
 type CompiledField = MessageInitShape<typeof FieldDescriptorProtoSchema>;
 type CompiledMessage = MessageInitShape<typeof DescriptorProtoSchema>;
@@ -73,7 +73,7 @@ class Compiler {
   file(): FileDescriptorProto {
     const { source } = this;
     // Drop imports of unknown files, which could only have supplied options.
-    const imports = source.imports.filter((each) => this.definitions.fileCalled(each.name) !== undefined);
+    const imports = source.imports.filter((each) => this.definitions.fileNamed(each.name) !== undefined);
     for (const each of imports) this.import(each.name);
     const positions = (wanted: string): number[] =>
       imports.flatMap(({ kind }, index) => (kind === wanted ? [index] : []));
@@ -103,7 +103,7 @@ class Compiler {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       if (this.visible.has(next)) continue;
       this.visible.add(next);
-      for (const each of this.definitions.fileCalled(next)?.imports ?? [])
+      for (const each of this.definitions.fileNamed(next)?.imports ?? [])
         if (each.kind === 'public') waiting.push(each.name);
     }
   }
@@ -150,7 +150,7 @@ class Compiler {
           ...this.optionsOf(ExtensionRangeOptionsSchema, options, fullName),
         })),
       ),
-      oneofDecl: [...oneofs, ...ownOneofs(message, field)],
+      oneofDecl: [...oneofs, ...syntheticOneofs(message, field)],
       ...reservedOf(message.reserved, 1),
       ...this.optionsOf(MessageOptionsSchema, message.options, fullName),
     };
@@ -235,7 +235,7 @@ class Compiler {
 }
 
 /** A proto3 optional field gets a synthetic oneof. These follow all declared oneofs. */
-function ownOneofs({ oneofs }: Message, compiled: CompiledField[]): { name: string }[] {
+function syntheticOneofs({ oneofs }: Message, compiled: CompiledField[]): { name: string }[] {
   const added: { name: string }[] = [];
   const taken = new Set([...oneofs, ...compiled].map(({ name }) => name!));
   for (const field of compiled) {
@@ -267,7 +267,7 @@ function defaultOf(type: string, options: readonly Option[]): string | undefined
   const written = plainOption(options, 'default');
   if (written === undefined || !isScalar(type) || type === 'string' || type === 'bool') return written;
   if (type === 'bytes') return escapedOctets(written);
-  const number = type === 'float' || type === 'double' ? realNumber(written) : wholeNumber(written);
+  const number = type === 'float' || type === 'double' ? parseReal(written) : parseInteger(written);
   if (typeof number === 'number' && !Number.isFinite(number))
     return Number.isNaN(number) ? 'nan' : number < 0 ? '-inf' : 'inf';
   return `${number ?? written}`;

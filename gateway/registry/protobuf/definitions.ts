@@ -1,7 +1,7 @@
 import { InvalidSchema } from '../schema-format.ts';
 import { knownFiles } from './known-files.ts';
 import type { ProtoFile } from './model.ts';
-import { type DefinedExtension, type Definition, NameTable, resolved } from './name-table.ts';
+import { type DefinedExtension, type Definition, NameTable, resolveName } from './name-table.ts';
 
 /** A file's definitions, plus those visible from its imports and the well-known files. */
 export class Definitions {
@@ -18,20 +18,20 @@ export class Definitions {
   }
 
   /** Looks up a file by import path. The empty path is this file. */
-  fileCalled(name: string): ProtoFile | undefined {
+  fileNamed(name: string): ProtoFile | undefined {
     return name === '' ? this.file : (this.references.get(name) ?? knownFiles().files.get(name));
   }
 
   /** Resolves a type name within `scope`, the full name of a message or package. */
   find(name: string, scope: string): Definition | undefined {
-    return resolved(name, scope, (full) => this.own.types.get(full) ?? knownFiles().names.types.get(full));
+    return resolveName(name, scope, (full) => this.own.types.get(full) ?? knownFiles().names.types.get(full));
   }
 
   /** Throws InvalidSchema if there is none. */
   type(name: string, scope: string): Definition {
     const found = this.find(name, scope);
     if (found !== undefined) return found;
-    const missing = this.file.imports.find((each) => this.fileCalled(each.name) === undefined);
+    const missing = this.file.imports.find((each) => this.fileNamed(each.name) === undefined);
     if (missing === undefined)
       throw new InvalidSchema(`there is no type ${name} in ${scope === '' ? 'the file' : scope}`);
     throw new InvalidSchema(
@@ -40,7 +40,7 @@ export class Definitions {
   }
 
   extension(name: string, scope: string): DefinedExtension | undefined {
-    return resolved(name, scope, (full) => this.own.extensions.get(full) ?? knownFiles().names.extensions.get(full));
+    return resolveName(name, scope, (full) => this.own.extensions.get(full) ?? knownFiles().names.extensions.get(full));
   }
 
   /** All extensions of the message with this full name. */

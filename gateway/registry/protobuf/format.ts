@@ -10,7 +10,7 @@ import { decodeToJson, encodeJson } from './json-values.ts';
 import { LinkedMessages } from './linked-messages.ts';
 import { normalForm } from './normal-form.ts';
 import { readSchema } from './read-schema.ts';
-import { unreadableByProtobuf } from './unreadable.ts';
+import { protobufIncompatibilities } from './unreadable.ts';
 import { withoutExtensions } from './without-extensions.ts';
 import { writeText } from './write-text.ts';
 
@@ -41,7 +41,7 @@ class ParsedProtobuf implements ParsedSchema {
   }
 
   unreadable(writer: ParsedSchema): Incompatibility[] {
-    return unreadableByProtobuf(this.definitions, (writer as ParsedProtobuf).definitions);
+    return protobufIncompatibilities(this.definitions, (writer as ParsedProtobuf).definitions);
   }
 
   checkImports(): void {

@@ -14,7 +14,7 @@ import { DurationSchema, FileDescriptorSetSchema, TimestampSchema } from '@bufbu
 /** Encodes a message from its JSON form. Throws with the reason if the value is invalid. */
 export function encodeJson(type: DescMessage, value: unknown): Uint8Array {
   if (typeof value !== 'object' || value === null) throw new Error('not an object');
-  return toBinary(type, fromJson(type, readable(value, type)));
+  return toBinary(type, fromJson(type, toProtoJson(value, type)));
 }
 
 /** Decodes a message to JSON, using the schema's original field names. */
@@ -37,10 +37,10 @@ const anyJson: ReadonlySet<string> = new Set(['Struct', 'Value', 'ListValue'].ma
 /**
  * Converts bigints to strings. Also accepts times as seconds and nanoseconds, the form that earlier releases required.
  */
-function readable(value: unknown, type: DescMessage | undefined): JsonValue {
+function toProtoJson(value: unknown, type: DescMessage | undefined): JsonValue {
   if (typeof value === 'bigint') return type !== undefined && anyJson.has(type.typeName) ? Number(value) : `${value}`;
   if (typeof value !== 'object' || value === null) return value as JsonValue;
-  if (Array.isArray(value)) return value.map((each) => readable(each, type));
+  if (Array.isArray(value)) return value.map((each) => toProtoJson(each, type));
   const time = type && [TimestampSchema, DurationSchema].find(({ typeName }) => typeName === type.typeName);
   if (time !== undefined) {
     const { seconds = 0, nanos = 0 } = value as { seconds?: string | number | bigint; nanos?: number };
@@ -52,8 +52,8 @@ function readable(value: unknown, type: DescMessage | undefined): JsonValue {
   const entries = Object.entries(value).map(([key, each]) => {
     const field = fields.get(key);
     const inner = type !== undefined && anyJson.has(type.typeName) ? type : field?.message;
-    if (field?.fieldKind !== 'map' || typeof each !== 'object' || each === null) return [key, readable(each, inner)];
-    return [key, Object.fromEntries(Object.entries(each).map(([name, one]) => [name, readable(one, inner)]))];
+    if (field?.fieldKind !== 'map' || typeof each !== 'object' || each === null) return [key, toProtoJson(each, inner)];
+    return [key, Object.fromEntries(Object.entries(each).map(([name, one]) => [name, toProtoJson(one, inner)]))];
   });
   return Object.fromEntries(entries);
 }

@@ -32,12 +32,12 @@ export class LinkedMessages {
 
   private compiled(name: string): FileDescriptorProto {
     const known = this.definitions.references.has(name) ? undefined : compiledKnownFile(name);
-    return known ?? compile(this.definitions.fileCalled(name)!, name, this.definitions);
+    return known ?? compile(this.definitions.fileNamed(name)!, name, this.definitions);
   }
 
   /** Finds a message by its indexes, outermost first. */
   at(path: readonly number[]): DescMessage | undefined {
-    const { package: pkg, messages } = this.holder();
+    const { package: pkg, messages } = this.definingFile();
     let [among, name]: [readonly Message[], string] = [messages, pkg];
     for (const index of path) {
       const found = among[index];
@@ -49,11 +49,11 @@ export class LinkedMessages {
   }
 
   /** If a file does nothing but import another one publicly, its messages are those of that file. */
-  private holder(): ProtoFile {
+  private definingFile(): ProtoFile {
     const { file } = this.definitions;
     const { messages, enums, services, extensions, imports } = file;
     const isEmpty = messages.length + enums.length + services.length + extensions.length === 0;
     const isWrapper = isEmpty && imports.length === 1 && imports[0]!.kind === 'public';
-    return (isWrapper && this.definitions.fileCalled(imports[0]!.name)) || file;
+    return (isWrapper && this.definitions.fileNamed(imports[0]!.name)) || file;
   }
 }

@@ -62,7 +62,7 @@ export function groupsOf({ groups, oneofs }: Message): Message[] {
 }
 
 /** Resolves a name from the innermost scope outward. A leading dot makes it fully qualified. */
-export function resolved<Found>(name: string, scope: string, get: (fullName: string) => Found | undefined) {
+export function resolveName<Found>(name: string, scope: string, get: (fullName: string) => Found | undefined) {
   if (name.startsWith('.')) return get(name.slice(1));
   for (let at = scope; at !== ''; at = at.slice(0, Math.max(0, at.lastIndexOf('.')))) {
     const found = get(`${at}.${name}`);

@@ -19,7 +19,7 @@ import {
   type Service,
 } from './model.ts';
 import { nameIn } from './name-table.ts';
-import { isScalar, realNumber, wholeNumber } from './scalars.ts';
+import { isScalar, parseInteger, parseReal } from './scalars.ts';
 
 /**
  * Normalizes a file, so that its source, its descriptor and the text that clients print from that all compare equal.
@@ -75,7 +75,7 @@ class Normalizer {
       });
     return {
       name: message.name,
-      reserved: singly(message.reserved),
+      reserved: splitReserved(message.reserved),
       options: this.options(message.options, scope),
       fields: this.fields(message.fields, scope),
       oneofs: sortedBy(oneofs, ({ fields }) => fields[0]!.number),
@@ -101,7 +101,7 @@ class Normalizer {
   private fields(fields: readonly Field[], scope: string): Field[] {
     const normal = fields.map((field): Field => {
       const options = this.options(
-        field.options.filter((option) => !isUsualName(option, field.name)),
+        field.options.filter((option) => !isDefaultJsonName(option, field.name)),
         scope,
       );
       return { ...field, ...this.type(field, scope), options };
@@ -136,7 +136,7 @@ class Normalizer {
     const byName = sortedBy(normal, (value) => value.name);
     return {
       name,
-      reserved: singly(reserved),
+      reserved: splitReserved(reserved),
       options: this.options(options, scope),
       values: sortedBy(byName, ({ number }) => number),
     };
@@ -247,7 +247,7 @@ function nameOf({ name }: Option): string {
 }
 
 /** Descriptors include `json_name` even when it is the default. */
-function isUsualName({ name, value }: Option, field: string): boolean {
+function isDefaultJsonName({ name, value }: Option, field: string): boolean {
   if (name.length !== 1 || name[0]!.name !== 'json_name' || name[0]!.isExtension) return false;
   return value.kind === 'text' && value.text === jsonName(field);
 }
@@ -265,7 +265,7 @@ function sortedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string | 
 }
 
 /** Sorts the reservations, with one number, range or name per statement. */
-function singly(reserved: readonly (readonly Reserved[])[]): Reserved[][] {
+function splitReserved(reserved: readonly (readonly Reserved[])[]): Reserved[][] {
   const all = reserved.flat();
   const numbers = all.filter((each) => typeof each !== 'string').map(plainRange);
   const names = all.filter((each) => typeof each === 'string').toSorted();
@@ -281,9 +281,9 @@ function firstOf(range: number | Range): number {
 }
 
 function numberText(word: string): string {
-  const whole = wholeNumber(word);
+  const whole = parseInteger(word);
   if (whole !== undefined) return `${whole}`;
-  const real = /^-?[\d.]/.test(word) ? realNumber(word) : undefined;
+  const real = /^-?[\d.]/.test(word) ? parseReal(word) : undefined;
   return real === undefined ? word : `${real}`;
 }
 

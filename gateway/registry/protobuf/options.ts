@@ -63,13 +63,13 @@ export class OptionCodec {
 
   encode(options: readonly Option[], type: string, scope: string): Uint8Array {
     const parts = options.flatMap(({ name, value }) => this.option(name, value, type, scope) ?? []);
-    return parts.length === 0 ? Buffer.of() : this.settled(Buffer.concat(parts), type);
+    return parts.length === 0 ? Buffer.of() : this.canonicalize(Buffer.concat(parts), type);
   }
 
   /**
    * Re-encodes a message as compilers do: sorted by field number, with split values merged and repeated numbers packed.
    */
-  private settled(bytes: Uint8Array, message: string): Uint8Array {
+  private canonicalize(bytes: Uint8Array, message: string): Uint8Array {
     const reader = new BinaryReader(bytes);
     const found = new Map<number, { wire: WireType; contents: Uint8Array[] }>();
     while (reader.pos < reader.len) {
@@ -89,7 +89,7 @@ export class OptionCodec {
         continue;
       }
       const whole = isList ? contents : type === null ? contents.slice(-1) : [Buffer.concat(contents)];
-      for (const each of whole) writer.tag(number, wire).bytes(type === null ? each : this.settled(each, type));
+      for (const each of whole) writer.tag(number, wire).bytes(type === null ? each : this.canonicalize(each, type));
     }
     return writer.finish();
   }
@@ -162,12 +162,12 @@ export class OptionCodec {
       if (isExtension) return name.startsWith('confluent.') ? 1e9 : 2e9 + number;
       return order.includes(name) ? order.indexOf(name) : order.length + number;
     };
-    return this.found(bytes, type)
+    return this.readMembers(bytes, type)
       .sort((a, b) => place(a) - place(b))
       .flatMap(({ name, isExtension, values }) => values.map((value) => ({ name: [{ name, isExtension }], value })));
   }
 
-  private found(bytes: Uint8Array, message: string): FoundMember[] {
+  private readMembers(bytes: Uint8Array, message: string): FoundMember[] {
     const reader = new BinaryReader(bytes);
     const found = new Map<number, FoundMember>();
     /** A nested message may be split across several occurrences. */
@@ -206,7 +206,7 @@ export class OptionCodec {
     const add = (field: Field, scope: string, file: string, extension: string | null): void => {
       const found =
         field.keyType !== null || isScalar(field.type) ? undefined : this.definitions.find(field.type, scope);
-      const { syntax, edition } = this.definitions.fileCalled(file)!;
+      const { syntax, edition } = this.definitions.fileNamed(file)!;
       const packed = plainOption(field.options, 'packed') ?? `${syntax === 'proto3' || edition !== null}`;
       members.set(field.number, {
         field,
@@ -229,7 +229,7 @@ export class OptionCodec {
     const found = isScalar(type) ? undefined : this.definitions.find(type, scope);
     if (found?.message != null) return [this.message(reader.bytes(), found.fullName)];
     const one = (): OptionValue => {
-      if (isScalar(type)) return written(type, reader);
+      if (isScalar(type)) return readScalar(type, reader);
       const number = reader.int32();
       return { kind: 'word', word: found?.enum?.values.find((each) => each.number === number)?.name ?? `${number}` };
     };
@@ -241,7 +241,7 @@ export class OptionCodec {
   }
 
   private message(bytes: Uint8Array, type: string): OptionValue {
-    const entries = this.found(bytes, type).map(({ name, isExtension, isList, values }) => {
+    const entries = this.readMembers(bytes, type).map(({ name, isExtension, isList, values }) => {
       const value: OptionValue = isList ? { kind: 'list', items: values } : values[0]!;
       return [isExtension ? `[${name}]` : name, value] as const;
     });
@@ -307,7 +307,7 @@ function writeScalar(writer: BinaryWriter, type: Scalar, value: ScalarValue): Bi
   return (writer[type] as (value: ScalarValue) => BinaryWriter).call(writer, value);
 }
 
-function written(type: Scalar, reader: BinaryReader): OptionValue {
+function readScalar(type: Scalar, reader: BinaryReader): OptionValue {
   if (type === 'string' || type === 'bytes') return { kind: 'text', text: textOfBytes(reader.bytes()) };
   const value = reader[type]();
   const word = value === Infinity ? 'inf' : value === -Infinity ? '-inf' : `${value}`.toLowerCase();

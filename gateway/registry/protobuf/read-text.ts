@@ -33,7 +33,7 @@ export function readText(text: string): ProtoFile {
 
 class TextReader {
   private readonly tokens: Tokens;
-  private level = 0;
+  private depth = 0;
   /** A file without a syntax statement is proto2. */
   private needsLabels = true;
   private isProto3 = false;
@@ -104,10 +104,10 @@ class TextReader {
   /** Reads statements up to the closing brace. */
   private body(statement: () => void): void {
     const { tokens } = this;
-    if (++this.level > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
+    if (++this.depth > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
     tokens.take('{');
     while (!tokens.takeIf('}')) if (!tokens.takeIf(';')) statement();
-    this.level--;
+    this.depth--;
   }
 
   private message(name: string): Draft<Message> {
@@ -155,7 +155,7 @@ class TextReader {
     const name = tokens.name();
     tokens.take('=');
     const number = tokens.integer();
-    const options = lastDescribed(this.fieldOptions());
+    const options = withPseudoOptionsLast(this.fieldOptions());
     tokens.take(';');
     return { name, number, label, type, keyType, options };
   }
@@ -292,13 +292,13 @@ class TextReader {
     if (tokens.isText) return { kind: 'text', text: tokens.quoted() };
     if (tokens.current === '{') return { kind: 'map', entries: this.entries() };
     if (tokens.takeIf('[')) {
-      if (++this.level > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
+      if (++this.depth > maxLevels) throw tokens.fault(`there are more than ${maxLevels} levels`);
       const items: OptionValue[] = [];
       while (!tokens.takeIf(']')) {
         items.push(this.value());
         if (tokens.current !== ']') tokens.take(',');
       }
-      this.level--;
+      this.depth--;
       return { kind: 'list', items };
     }
     const sign = tokens.takeIf('-') ? '-' : '';
@@ -333,7 +333,7 @@ class TextReader {
 }
 
 /** Moves `default` and `json_name`, which describe the field itself, after the real options. */
-function lastDescribed(options: readonly Option[]): Option[] {
+function withPseudoOptionsLast(options: readonly Option[]): Option[] {
   const isCalled = ({ name: [part, ...more] }: Option, wanted: string): boolean =>
     part!.name === wanted && !part!.isExtension && more.length === 0;
   const last = ['default', 'json_name'].flatMap((wanted) => options.findLast((each) => isCalled(each, wanted)) ?? []);

@@ -47,11 +47,11 @@ export function scalarValue(type: Scalar, value: OptionValue): ScalarValue | und
   if (type === 'bool') return value.word === 'true' ? true : value.word === 'false' ? false : undefined;
   const bits = bitsOf[type];
   if (bits === undefined) {
-    const real = realNumber(value.word);
+    const real = parseReal(value.word);
     const isTooLarge = type === 'float' && Number.isFinite(real) && !Number.isFinite(Math.fround(real!));
     return isTooLarge ? undefined : real;
   }
-  const whole = wholeNumber(value.word);
+  const whole = parseInteger(value.word);
   const isUnsigned = type.startsWith('u') || type.startsWith('f');
   if (whole === undefined || (isUnsigned ? BigInt.asUintN(bits, whole) : BigInt.asIntN(bits, whole)) !== whole)
     return undefined;
@@ -59,17 +59,17 @@ export function scalarValue(type: Scalar, value: OptionValue): ScalarValue | und
 }
 
 /** Parses a decimal, octal or hexadecimal integer. */
-export function wholeNumber(word: string): bigint | undefined {
+export function parseInteger(word: string): bigint | undefined {
   const [, sign, digits = ''] = /^(-?)(0[xX][\da-fA-F]+|\d+)$/.exec(word) ?? [];
   if (digits === '') return undefined;
   const value = BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o'));
   return sign === '-' ? -value : value;
 }
 
-export function realNumber(word: string): number | undefined {
+export function parseReal(word: string): number | undefined {
   const named = /^(-?)(?:(inf(?:inity)?)|nan)$/i.exec(word);
   if (named !== null) return named[2] === undefined ? Number.NaN : named[1] === '-' ? -Infinity : Infinity;
-  const whole = wholeNumber(word);
+  const whole = parseInteger(word);
   const value = whole === undefined ? Number(word.replace(/[fF]$/, '')) : Number(whole);
   return Number.isNaN(value) ? undefined : value;
 }

@@ -4,7 +4,7 @@ import type { Enum, Field, Message, Option, ProtoFile, Service } from './model.t
 export function withoutExtensions(file: ProtoFile): ProtoFile {
   return {
     ...file,
-    options: plain(file.options),
+    options: withoutCustomOptions(file.options),
     messages: file.messages.map(plainMessage),
     enums: file.enums.map(plainEnum),
     extensions: [],
@@ -15,12 +15,12 @@ export function withoutExtensions(file: ProtoFile): ProtoFile {
 }
 
 /** Drops custom options, except for Confluent's, which its clients need. */
-function plain(options: readonly Option[]): Option[] {
+function withoutCustomOptions(options: readonly Option[]): Option[] {
   return options.filter(({ name: [part] }) => !part!.isExtension || part!.name.startsWith('confluent.'));
 }
 
 function withPlainOptions<Of extends { readonly options: readonly Option[] }>(of: Of): Of {
-  return { ...of, options: plain(of.options) };
+  return { ...of, options: withoutCustomOptions(of.options) };
 }
 
 function plainMessage(message: Message): Message {

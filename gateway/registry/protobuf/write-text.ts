@@ -68,7 +68,7 @@ class TextWriter {
     this.lines.push(this.indent + text);
   }
 
-  private within(parts: readonly Part[]): void {
+  private indented(parts: readonly Part[]): void {
     const before = this.indent;
     this.indent += '  ';
     for (const part of parts) part();
@@ -85,7 +85,7 @@ class TextWriter {
     this.line(`${head} {`);
     for (const [index, section] of filled.entries()) {
       if (index > 0) this.line('');
-      this.within(section);
+      this.indented(section);
     }
     this.line(tail);
   }
@@ -98,7 +98,7 @@ class TextWriter {
       message.oneofs.map((each) => () => this.oneof(each)),
       this.groups(message.groups),
       message.extensionRanges.map(({ ranges, options }) => () => {
-        this.described(`extensions ${ranges.map(rangeText).join(', ')}`, options);
+        this.lineWithOptions(`extensions ${ranges.map(rangeText).join(', ')}`, options);
       }),
       message.extensions.map(
         ({ extended, fields }) =>
@@ -115,7 +115,7 @@ class TextWriter {
   private fields(fields: readonly Field[]): Part[] {
     return fields.map(({ name, number, label, type, keyType, options }) => () => {
       const whole = keyType === null ? type : `map<${keyType}, ${type}>`;
-      this.described(`${label === null ? '' : `${label} `}${whole} ${name} = ${number}`, options);
+      this.lineWithOptions(`${label === null ? '' : `${label} `}${whole} ${name} = ${number}`, options);
     });
   }
 
@@ -131,7 +131,7 @@ class TextWriter {
 
   private enum({ name, reserved, options, values }: Enum): void {
     const valueParts = values.map((each: EnumValue) => () => {
-      this.described(`${each.name} = ${each.number}`, each.options);
+      this.lineWithOptions(`${each.name} = ${each.number}`, each.options);
     });
     this.block(`enum ${name}`, [[...this.reserved(reserved), ...this.options(options), ...valueParts]]);
   }
@@ -159,12 +159,12 @@ class TextWriter {
   }
 
   /** A statement with its options in brackets. */
-  private described(head: string, options: readonly Option[]): void {
+  private lineWithOptions(head: string, options: readonly Option[]): void {
     if (options.length === 0) this.line(`${head};`);
     else if (options.length === 1) this.option(`${head} [`, options[0]!, '];');
     else {
       this.line(`${head} [`);
-      this.within(options.map((each, index) => () => this.option('', each, index < options.length - 1 ? ',' : '')));
+      this.indented(options.map((each, index) => () => this.option('', each, index < options.length - 1 ? ',' : '')));
       this.line('];');
     }
   }
@@ -186,7 +186,7 @@ class TextWriter {
         : value.items.map((each) => ['', each]);
     const [open, close] = value.kind === 'map' ? '{}' : '[]';
     this.line(`${before}${open}`);
-    this.within(
+    this.indented(
       parts.map(
         ([head, each], index) =>
           () =>

@@ -12,39 +12,39 @@ export function taggableJson(canonical: string): TaggableSchema {
   return { entities: [...entitiesIn(schema, { path: '', alias: '' })], text: () => writeJson(schema) };
 }
 
-type Place = Pick<Entity, 'path' | 'alias'>;
+type EntityPath = Pick<Entity, 'path' | 'alias'>;
 
-function below({ path, alias }: Place, step: string, implied = ''): Place {
+function childPath({ path, alias }: EntityPath, step: string, implied = ''): EntityPath {
   return { path: path + implied + step, alias: alias + step };
 }
 
 const combinations = ['allOf', 'anyOf', 'oneOf'];
 
-function* entitiesIn(node: unknown, outer: Place, isProperty = false): Generator<Entity, void, void> {
+function* entitiesIn(node: unknown, outer: EntityPath, isProperty = false): Generator<Entity, void, void> {
   if (!isObject(node)) return;
   const hasCondition = node.if !== undefined;
   for (const keyword of hasCondition ? ['if', 'then', 'else'] : [])
-    yield* entitiesIn(node[keyword], below(outer, `conditional.${keyword}.`, 'allof.0.'));
-  const place = below(outer, '', hasCondition ? 'allof.1.' : '');
+    yield* entitiesIn(node[keyword], childPath(outer, `conditional.${keyword}.`, 'allof.0.'));
+  const place = childPath(outer, '', hasCondition ? 'allof.1.' : '');
   const types = [node.type].flat().toSorted((a, b) => compare([kindOfType(a)], [kindOfType(b)]));
-  const ofType = (type: string): Place =>
-    below(place, type, Array.isArray(node.type) ? `anyof.${types.indexOf(type)}.` : '');
+  const ofType = (type: string): EntityPath =>
+    childPath(place, type, Array.isArray(node.type) ? `anyof.${types.indexOf(type)}.` : '');
   const object = ofType('object');
   if (types.includes('object') || node.properties !== undefined)
     yield { type: 'sr_record', ...object, isDuplicate: isProperty, ...tagsInProperty(node) };
   for (const [name, property] of entriesOf(node.properties)) {
-    if (isObject(property)) yield { type: 'sr_field', ...below(object, `.${name}`), ...tagsInProperty(property) };
-    yield* entitiesIn(property, below(object, `.${name}.`), true);
+    if (isObject(property)) yield { type: 'sr_field', ...childPath(object, `.${name}`), ...tagsInProperty(property) };
+    yield* entitiesIn(property, childPath(object, `.${name}.`), true);
   }
   for (const keyword of ['definitions', '$defs']) {
     for (const [name, definition] of entriesOf(node[keyword]))
-      yield* entitiesIn(definition, below(object, `.${keyword}.${name}.`));
+      yield* entitiesIn(definition, childPath(object, `.${keyword}.${name}.`));
   }
-  yield* entitiesIn(node.items, below(ofType('array'), '.'));
-  yield* entitiesIn(node.not, below(place, 'not.'));
+  yield* entitiesIn(node.items, childPath(ofType('array'), '.'));
+  yield* entitiesIn(node.not, childPath(place, 'not.'));
   for (const keyword of combinations) {
     for (const [index, branch] of sortedBranches(node[keyword]).entries())
-      yield* entitiesIn(branch, below(place, `${keyword.toLowerCase()}.${index}.`));
+      yield* entitiesIn(branch, childPath(place, `${keyword.toLowerCase()}.${index}.`));
   }
 }
 

@@ -1,12 +1,12 @@
 import type { TopicPartition } from '../../../client/cluster.ts';
 import { groupOffsets } from '../../../client/groups.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
-import { Breaks } from '../../http/breaks.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import { Caller } from '../../http/caller.ts';
+import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
-import { listOf, object, optional, text, time, whole } from '../../http/shapes.ts';
+import { integer, listOf, object, optional, text, time } from '../../http/shapes.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { fromBytes } from '../embedded.ts';
 import { consumerSettings, maxWaitMs, newConsumer } from './consumer-settings.ts';
@@ -19,15 +19,15 @@ import type { RestServices } from './topics.ts';
 const nothing = new Reply(204, null);
 const instance = '/consumers/:group/instances/:instance';
 
-const place = { topic: text, partition: whole(0, 2 ** 31 - 1) };
+const place = { topic: text, partition: integer(0, 2 ** 31 - 1) };
 const places = object({ partitions: listOf(object(place)) });
-const position = object({ ...place, offset: whole(0), metadata: optional(text) });
+const position = object({ ...place, offset: integer(0), metadata: optional(text) });
 /** The offset of the last record that was read: -1 if there is none. */
-const lastRead = object({ ...place, offset: whole(-1), metadata: optional(text) });
+const lastRead = object({ ...place, offset: integer(-1), metadata: optional(text) });
 const moment = object({ ...place, timestamp: time, metadata: optional(text) });
 
 /** The consumer in a request, if it belongs to the caller. Throws HttpError. */
-type Find = (call: Call) => Promise<Consumer>;
+type FindConsumer = (call: Call) => Promise<Consumer>;
 
 /** Members of groups that callers create, use and remove over HTTP. */
 export function consumerRoutes(
@@ -35,9 +35,9 @@ export function consumerRoutes(
   consumers: Consumers,
   limits: ReadLimits = usualReadLimits,
 ): Route[] {
-  const found: Find = async (call) => {
+  const found: FindConsumer = async (call) => {
     const consumer = consumers.get(call.part('group'), call.part('instance'), Caller.current!);
-    if (hasMoved(consumer)) await requireGroupRead(await services.client(), consumer.settings.group);
+    if (hasAddressChanged(consumer)) await requireGroupRead(await services.client(), consumer.settings.group);
     consumer.connection.renew();
     return consumer;
   };
@@ -78,11 +78,11 @@ export function consumerRoutes(
 }
 
 /** Whether the request comes from a different address than the one forwarded for the consumer. */
-function hasMoved({ connection: { address } }: Consumer): boolean {
+function hasAddressChanged({ connection: { address } }: Consumer): boolean {
   return address !== null && address !== Caller.current?.address;
 }
 
-function subscriptionRoutes(found: Find): Route[] {
+function subscriptionRoutes(found: FindConsumer): Route[] {
   const change = async (call: Call, work: (consumer: Consumer) => Promise<void>): Promise<Reply> => {
     const consumer = await found(call);
     await consumer.inTurn(() => work(consumer));
@@ -155,12 +155,12 @@ async function read(
   const response = await consumer.inTurn(async () => {
     const records = await consumer.read(timeoutMs, limits);
     try {
-      if (hasMoved(consumer)) await requireTopicRead(await services.client(), records);
+      if (hasAddressChanged(consumer)) await requireTopicRead(await services.client(), records);
     } catch (error) {
       consumer.putBack(records);
       throw error;
     }
-    return decoded(services.payloads, consumer, records);
+    return decodeRecords(services.payloads, consumer, records);
   });
   return new Reply(200, writeJson(response), { 'Content-Type': contentTypeOf(format) });
 }
@@ -169,10 +169,14 @@ async function read(
  * Decodes records up to the first that does not match the consumer's format. The next read reports that error, and the
  * following read skips the record.
  */
-async function decoded(payloads: Payloads, consumer: Consumer, records: readonly ReadRecord[]): Promise<object[]> {
+async function decodeRecords(
+  payloads: Payloads,
+  consumer: Consumer,
+  records: readonly ConsumerRecord[],
+): Promise<object[]> {
   const { format } = consumer.settings;
   const response: object[] = [];
-  const breaks = new Breaks();
+  const breaks = new EventLoopYielder();
   for (const record of records) {
     const { topic, partition, offset } = record;
     try {
@@ -192,7 +196,7 @@ async function decoded(payloads: Payloads, consumer: Consumer, records: readonly
   return response;
 }
 
-function offsetRoutes(services: RestServices, found: Find): Route[] {
+function offsetRoutes(services: RestServices, found: FindConsumer): Route[] {
   return [
     withBody(optional(object({ offsets: optional(listOf(lastRead)) })), {
       method: 'POST',
@@ -203,7 +207,7 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
         const offsets = (await call.body())?.offsets;
         // This API expects the offset of the last record that was read, not the next one.
         const next = offsets?.map((each) => ({ ...each, offset: each.offset + 1 }));
-        if (hasMoved(consumer)) await requireTopicRead(await services.client(), next ?? consumer.assignments);
+        if (hasAddressChanged(consumer)) await requireTopicRead(await services.client(), next ?? consumer.assignments);
         await consumer.inTurn(() => consumer.commit(next));
         return [];
       },
@@ -239,12 +243,12 @@ function offsetRoutes(services: RestServices, found: Find): Route[] {
         return nothing;
       },
     }),
-    moveRoute(found, 'beginning', 'Seeks to the beginning'),
-    moveRoute(found, 'end', 'Seeks to the end'),
+    seekRoute(found, 'beginning', 'Seeks to the beginning'),
+    seekRoute(found, 'end', 'Seeks to the end'),
   ];
 }
 
-function moveRoute(found: Find, to: 'beginning' | 'end', summary: string): Route {
+function seekRoute(found: FindConsumer, to: 'beginning' | 'end', summary: string): Route {
   return withBody(places, {
     method: 'POST',
     path: `${instance}/positions/${to}`,

@@ -1,12 +1,12 @@
-import { partitionName } from '../../../client/ask-leaders.ts';
+import { partitionName } from '../../../client/call-leaders.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TopicPartition } from '../../../client/cluster.ts';
 import type { CommittedOffset } from '../../../client/group-member.ts';
-import type { Place } from '../../../client/list-offsets.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { OffsetSpec } from '../../../client/list-offsets.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import type { NamePattern, ReaderSettings, RecordReader } from '../../../client/reader.ts';
-import { Breaks } from '../../http/breaks.ts';
 import type { Caller } from '../../http/caller.ts';
+import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { isWithinShare } from '../../http/fair-share.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { EmbeddedFormat } from '../embedded.ts';
@@ -54,7 +54,7 @@ export class Consumer {
   #reader: RecordReader | null = null;
   #subscription: readonly string[] | NamePattern | null = null;
   #assigned: readonly TopicPartition[] | null = null;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   usedAtMs = performance.now();
 
@@ -77,8 +77,8 @@ export class Consumer {
   /** Requests for one consumer run one after the other. */
   inTurn<Response>(work: () => Promise<Response>): Promise<Response> {
     this.usedAtMs = performance.now();
-    const turn = this.#turn.then(work);
-    this.#turn = turn
+    const turn = this.#queue.then(work);
+    this.#queue = turn
       .catch(() => undefined)
       .finally(() => {
         this.usedAtMs = performance.now();
@@ -113,12 +113,12 @@ export class Consumer {
   }
 
   /** Stops after the record that reaches a limit. */
-  async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ReadRecord[]> {
+  async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ConsumerRecord[]> {
     const reader = this.#requireReader();
-    const taken: ReadRecord[] = [];
+    const taken: ConsumerRecord[] = [];
     let bytes = 0;
     let waitMs = maxWaitMs;
-    const breaks = new Breaks();
+    const breaks = new EventLoopYielder();
     while (bytes < maxBytes && taken.length < maxRecords) {
       const [record] = await reader.read({ maxWaitMs: waitMs, maxRecords: 1 });
       if (record === undefined) break;
@@ -132,7 +132,7 @@ export class Consumer {
   }
 
   /** Seeks back, so that the next read returns these records again. */
-  putBack(records: readonly ReadRecord[]): void {
+  putBack(records: readonly ConsumerRecord[]): void {
     const reader = this.#requireReader();
     const firsts = new Map(records.toReversed().map((record) => [partitionName(record), record]));
     for (const partition of reader.assigned) {
@@ -145,7 +145,7 @@ export class Consumer {
     return this.#requireReader().commit(offsets);
   }
 
-  seek(partition: TopicPartition, to: number | Place): void {
+  seek(partition: TopicPartition, to: number | OffsetSpec): void {
     const reader = this.#requireReader();
     const name = partitionName(partition);
     if (!this.assignments.some((each) => partitionName(each) === name))

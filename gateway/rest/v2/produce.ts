@@ -1,11 +1,11 @@
 import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import type { Producer, ProducerRecord } from '../../../client/producer.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
-import { Breaks } from '../../http/breaks.ts';
+import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply } from '../../http/route.ts';
-import { anything, int32, listOf, object, optional, text, type ValueOf, whole } from '../../http/shapes.ts';
+import { anything, int32, integer, listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
 import type { Payloads, SchemaVersion } from '../../shared/payloads.ts';
 import { chosenSchema, type EmbeddedFormat, newestSchema, schemaTypeOf, toBytes } from '../embedded.ts';
 import { formatOf, restContentType } from './content-type.ts';
@@ -15,7 +15,7 @@ const maxRecords = 100_000;
 
 export const production = object({
   records: listOf(
-    object({ key: optional(anything), value: optional(anything), partition: optional(whole(0, 2 ** 31 - 1)) }),
+    object({ key: optional(anything), value: optional(anything), partition: optional(integer(0, 2 ** 31 - 1)) }),
     1,
     maxRecords,
   ),
@@ -25,17 +25,17 @@ export const production = object({
   value_schema_id: optional(int32),
 });
 
-type Production = ValueOf<typeof production>;
+type ProduceBody = ValueOf<typeof production>;
 
 /** Produces records, to a specific partition if the URL names one. Returns a result or error per record. */
-export async function produce(services: RestServices, call: Call<Production>, partition?: number): Promise<Reply> {
+export async function produce(services: RestServices, call: Call<ProduceBody>, partition?: number): Promise<Reply> {
   const { payloads } = services;
   const topic = call.part('topic');
   const format = formatOf(call.request.headers.get('content-type')) ?? 'binary';
   const body = await call.body();
   const keySchema = await schemaFor(payloads, body, format, { topic, part: 'key' });
   const valueSchema = await schemaFor(payloads, body, format, { topic, part: 'value' });
-  const breaks = new Breaks();
+  const breaks = new EventLoopYielder();
   const ready: ProducerRecord[] = [];
   for (const record of body.records) {
     const key = await toBytes(payloads, format, keySchema, record.key);
@@ -45,7 +45,7 @@ export async function produce(services: RestServices, call: Call<Production>, pa
     await breaks.take();
   }
   const outcomes = await deliverAll(await services.producer(), ready);
-  const offsets = outcomes.map(described);
+  const offsets = outcomes.map(describeOutcome);
   const response = { offsets, key_schema_id: keySchema?.id ?? null, value_schema_id: valueSchema?.id ?? null };
   return new Reply(statusOf(offsets), writeJson(response), { 'Content-Type': restContentType });
 }
@@ -53,7 +53,7 @@ export async function produce(services: RestServices, call: Call<Production>, pa
 /** The schema of all keys, or of all values. Null if none of them needs one. */
 async function schemaFor(
   payloads: Payloads,
-  body: Production,
+  body: ProduceBody,
   format: EmbeddedFormat,
   { topic, part }: { readonly topic: string; readonly part: 'key' | 'value' },
 ): Promise<SchemaVersion | null> {
@@ -72,7 +72,7 @@ type Outcome = { readonly partition: number; readonly offset: number } | KafkaEr
 
 /** Records are sent in their order. */
 async function deliverAll(producer: Producer, records: readonly ProducerRecord[]): Promise<Outcome[]> {
-  const breaks = new Breaks();
+  const breaks = new EventLoopYielder();
   const deliveries: Promise<Outcome>[] = [];
   for (const record of records) {
     const delivery = producer.send(record).catch((error: unknown) => {
@@ -93,7 +93,7 @@ const refusedToCaller: ReadonlyMap<number, number> = new Map([
   [errorCode.CLUSTER_AUTHORIZATION_FAILED, 40301],
 ]);
 
-function described(outcome: Outcome) {
+function describeOutcome(outcome: Outcome) {
   if (!(outcome instanceof Error)) {
     const { partition, offset } = outcome;
     return { partition, offset, error_code: null, error: null };

@@ -6,7 +6,7 @@ import { HttpError } from '../../http/http-error.ts';
 import { type Call, type Route, withBody } from '../../http/route.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { embeddedFormats, maxProduceBytes } from '../embedded.ts';
-import { endsOf } from '../ends.ts';
+import { offsetRangeOf } from '../ends.ts';
 import type { LastingClient } from './consumers.ts';
 import { contentTypeOf } from './content-type.ts';
 import { produce, production } from './produce.ts';
@@ -93,7 +93,7 @@ function partitionRoutes(services: RestServices): Route[] {
       summary: 'The start and end offsets of a partition',
       handle: async (call) => {
         const of = { topic: call.part('topic'), partition: (await partition(call)).partition };
-        const [first, end] = await endsOf(await services.client(), of);
+        const [first, end] = await offsetRangeOf(await services.client(), of);
         return { beginning_offset: first, end_offset: end };
       },
     },

@@ -7,7 +7,7 @@ import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
 import { aclNames, codeOfName, namedAcl } from '../../shared/acl-names.ts';
 import type { RestServices } from '../v2/topics.ts';
-import { type ClusterCall, ofCluster } from './services.ts';
+import { type ClusterCall, clusterHandler } from './services.ts';
 
 const path = '/clusters/:cluster/acls';
 const permission = object({
@@ -38,12 +38,12 @@ export function aclRoutes(services: RestServices): Route[] {
       path,
       summary: 'All ACLs, or those that match a filter',
       query,
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { patternTypeFilter, ...filter } = filterOf(request.call);
         const response = await request.client.call(apiKey.DescribeAcls, { ...filter, patternTypeFilter });
         throwIfError(response.errorCode, 'permissions', response.errorMessage);
         const all = response.resources.flatMap(({ acls, ...resource }) =>
-          acls.map((acl) => described(request, { ...resource, ...acl })),
+          acls.map((acl) => aclResourceOf(request, { ...resource, ...acl })),
         );
         return request.links.list('KafkaAclList', ['acls'], all);
       }),
@@ -52,7 +52,7 @@ export function aclRoutes(services: RestServices): Route[] {
       method: 'POST',
       path,
       summary: 'Creates an ACL',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const [created] = await create(request, [await request.call.body()]);
         return new Reply(201, null, { Location: urlOf(request, created!) });
       }),
@@ -61,7 +61,7 @@ export function aclRoutes(services: RestServices): Route[] {
       method: 'POST',
       path: `${path}:batch`,
       summary: 'Creates several ACLs',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { data } = await request.call.body();
         if (data === undefined) throw new HttpError(422, 'Payload error. data is missing.');
         await create(request, data);
@@ -73,7 +73,7 @@ export function aclRoutes(services: RestServices): Route[] {
       path,
       summary: 'Deletes the matching ACLs',
       query,
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const given = fields.filter((name) => request.call.text(name) !== undefined);
         if (given.length === 0) throw new HttpError(400, 'specify the ACLs to delete');
         const { filterResults } = await request.client.call(
@@ -83,7 +83,7 @@ export function aclRoutes(services: RestServices): Route[] {
         );
         const deleted = filterResults.flatMap(({ errorCode: code, errorMessage: text, matchingAcls }) => {
           throwIfError(code, 'permissions', text);
-          return matchingAcls.map((acl) => described(request, acl));
+          return matchingAcls.map((acl) => aclResourceOf(request, acl));
         });
         return { data: deleted };
       }),
@@ -129,7 +129,7 @@ function urlOf({ links }: ClusterCall, rule: AclContent): string {
   return `${links.of('acls')}?${new URLSearchParams(namedAcl(rule))}`;
 }
 
-function described(request: ClusterCall, rule: AclContent): object {
+function aclResourceOf(request: ClusterCall, rule: AclContent): object {
   const resource = request.links.resource('KafkaAcl', ['acls'], namedAcl(rule));
   return { ...resource, metadata: { ...resource.metadata, self: urlOf(request, rule) } };
 }

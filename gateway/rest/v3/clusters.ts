@@ -1,7 +1,7 @@
 import type { Route } from '../../http/route.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { describedReplica } from './partitions.ts';
-import { brokerNamed, type ClusterCall, ofCluster } from './services.ts';
+import { brokerNamed, type ClusterCall, clusterHandler } from './services.ts';
 
 /** The cluster and its brokers. */
 export function clusterRoutes(services: RestServices): Route[] {
@@ -10,7 +10,7 @@ export function clusterRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters',
       summary: 'The cluster, in a list',
-      handle: ofCluster(services, (request) => ({
+      handle: clusterHandler(services, (request) => ({
         kind: 'KafkaClusterList',
         metadata: { self: request.links.of().replace(/\/[^/]*$/, ''), next: null },
         data: [describedCluster(request)],
@@ -20,13 +20,13 @@ export function clusterRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters/:cluster',
       summary: 'The cluster',
-      handle: ofCluster(services, describedCluster),
+      handle: clusterHandler(services, describedCluster),
     },
     {
       method: 'GET',
       path: '/clusters/:cluster/brokers',
       summary: 'The brokers',
-      handle: ofCluster(services, (request) =>
+      handle: clusterHandler(services, (request) =>
         request.links.list(
           'KafkaBrokerList',
           ['brokers'],
@@ -38,13 +38,13 @@ export function clusterRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters/:cluster/brokers/:broker',
       summary: 'One broker',
-      handle: ofCluster(services, (request) => describedBroker(request, brokerNamed(request))),
+      handle: clusterHandler(services, (request) => describedBroker(request, brokerNamed(request))),
     },
     {
       method: 'GET',
       path: '/clusters/:cluster/brokers/:broker/partition-replicas',
       summary: 'The replicas on a broker',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { client, links } = request;
         const broker = brokerNamed(request).brokerId;
         const topics = (await client.admin.listTopics()).visible.toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -10,7 +10,7 @@ import { Reply, type Route, withBody } from '../../http/route.ts';
 import { flag, listOf, object, oneOf, optional, scalar, text, type ValueOf } from '../../http/shapes.ts';
 import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
-import { brokerNamed, type ClusterCall, ofCluster } from './services.ts';
+import { brokerNamed, type ClusterCall, clusterHandler } from './services.ts';
 
 type Config = DescribeConfigsResourceResult;
 
@@ -22,7 +22,7 @@ const alterationOfTopics = object({
 });
 
 /** A resource type with configs, including its route prefix and its kind in responses. */
-interface Configured {
+interface ConfigurableResource {
   readonly path: string;
   readonly kind: string;
   readonly type: ConfigResource['type'];
@@ -35,7 +35,7 @@ interface Configured {
   readonly hasAnyName?: true;
 }
 
-const topics: Configured = {
+const topics: ConfigurableResource = {
   path: '/clusters/:cluster/topics/:topic/configs',
   kind: 'KafkaTopicConfig',
   type: resourceType.topic,
@@ -43,7 +43,7 @@ const topics: Configured = {
   linksOf: (name) => ['topics', name, 'configs'],
   fieldsOf: (name) => ({ topic_name: name }),
 };
-const brokers: Configured = {
+const brokers: ConfigurableResource = {
   path: '/clusters/:cluster/brokers/:broker/configs',
   kind: 'KafkaBrokerConfig',
   type: resourceType.broker,
@@ -51,7 +51,7 @@ const brokers: Configured = {
   linksOf: (name) => ['brokers', name, 'configs'],
   fieldsOf: (name) => ({ broker_id: Number(name) }),
 };
-const allBrokers: Configured = {
+const allBrokers: ConfigurableResource = {
   path: '/clusters/:cluster/broker-configs',
   kind: 'KafkaClusterConfig',
   type: resourceType.broker,
@@ -85,7 +85,7 @@ function routesOfAll(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters/:cluster/topics/-/configs',
       summary: 'Configurations of all topics',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { data: _, ...head } = request.links.list('KafkaTopicConfigList', topics.linksOf('-'), []);
         const list = await jsonWithList(head, 'data', configsOfAllTopics(request));
         return new Reply(200, list, { 'Content-Type': 'application/json' });
@@ -95,7 +95,7 @@ function routesOfAll(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters/:cluster/brokers/-/configs',
       summary: 'Configurations of each broker',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const names = request.cluster.brokers.map(({ brokerId }) => String(brokerId));
         const all = await Promise.all(names.map((name) => describedConfigs(request, brokers, name)));
         return request.links.list('KafkaBrokerConfigList', brokers.linksOf('-'), all.flat());
@@ -105,13 +105,13 @@ function routesOfAll(services: RestServices): Route[] {
       method: 'POST',
       path: '/clusters/:cluster/topics/-/configs:alter',
       summary: 'Changes configurations of several topics',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { data, validate_only: validateOnly = false } = await request.call.body();
         const changes = data.map(({ topic_name: name, configs }) => ({ name, ...changesOf(configs), validateOnly }));
         for (const { name, ...change } of changes) await requireKnownConfigs(request, topics, name, change);
         const failures: object[] = [];
         for (const { name, ...change } of changes) {
-          const error = await errorTo(() => alterConfigs(request.client, { type: topics.type, name }, change));
+          const error = await captureError(() => alterConfigs(request.client, { type: topics.type, name }, change));
           if (error !== null) failures.push({ topic_name: name, error_code: error.code, message: error.message });
         }
         if (failures.length === 0) return new Reply(204, null);
@@ -121,7 +121,7 @@ function routesOfAll(services: RestServices): Route[] {
   ];
 }
 
-function routesOf(services: RestServices, configured: Configured): Route[] {
+function routesOf(services: RestServices, configured: ConfigurableResource): Route[] {
   const { path, type, nameIn } = configured;
   const change = async (request: ClusterCall, changes: ConfigChanges): Promise<Reply> => {
     const name = nameIn(request);
@@ -134,7 +134,7 @@ function routesOf(services: RestServices, configured: Configured): Route[] {
       method: 'GET',
       path,
       summary: 'Configurations',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const name = nameIn(request);
         const data = await describedConfigs(request, configured, name);
         return request.links.list(`${configured.kind}List`, configured.linksOf(name), data);
@@ -144,19 +144,19 @@ function routesOf(services: RestServices, configured: Configured): Route[] {
       method: 'GET',
       path: `${path}/:name`,
       summary: 'One configuration',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const [resource, name] = [nameIn(request), request.call.part('name')];
         const configs = await configsOf(request, configured, resource);
         const found = configs.find((config) => config.name === name);
         if (found === undefined) throw new HttpError(404, `Config ${name} cannot be found.`);
-        return described(request, configured, resource, found);
+        return describedConfig(request, configured, resource, found);
       }),
     },
     withBody(object({ value: scalar }), {
       method: 'PUT',
       path: `${path}/:name`,
       summary: 'Sets a configuration',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { value } = await request.call.body();
         return change(request, { set: new Map([[request.call.part('name'), value]]) });
       }),
@@ -165,13 +165,13 @@ function routesOf(services: RestServices, configured: Configured): Route[] {
       method: 'DELETE',
       path: `${path}/:name`,
       summary: 'Resets a configuration to its default',
-      handle: ofCluster(services, (request) => change(request, { remove: [request.call.part('name')] })),
+      handle: clusterHandler(services, (request) => change(request, { remove: [request.call.part('name')] })),
     },
     withBody(alteration, {
       method: 'POST',
       path: `${path}:alter`,
       summary: 'Changes several configurations at once',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { data, validate_only: validateOnly = false } = await request.call.body();
         return change(request, { ...changesOf(data), validateOnly });
       }),
@@ -193,7 +193,7 @@ function changesOf(data: readonly ValueOf<typeof entry>[]): Required<Pick<Config
 /** Rejects unknown config names, which brokers would accept and ignore. Throws HttpError. */
 async function requireKnownConfigs(
   request: ClusterCall,
-  configured: Configured,
+  configured: ConfigurableResource,
   resource: string,
   { set = new Map(), remove = [] }: ConfigChanges,
 ): Promise<void> {
@@ -206,7 +206,7 @@ async function requireKnownConfigs(
 }
 
 /** Null if `change` succeeds. */
-async function errorTo(change: () => Promise<void>): Promise<HttpError | null> {
+async function captureError(change: () => Promise<void>): Promise<HttpError | null> {
   try {
     await change();
     return null;
@@ -217,13 +217,21 @@ async function errorTo(change: () => Promise<void>): Promise<HttpError | null> {
   }
 }
 
-async function configsOf({ client }: ClusterCall, { type }: Configured, name: string): Promise<readonly Config[]> {
+async function configsOf(
+  { client }: ClusterCall,
+  { type }: ConfigurableResource,
+  name: string,
+): Promise<readonly Config[]> {
   const [configs = []] = await describeConfigs(client, [{ type, name }], { includeSynonyms: true });
   return configs;
 }
 
-async function describedConfigs(request: ClusterCall, configured: Configured, name: string): Promise<object[]> {
-  return (await configsOf(request, configured, name)).map((each) => described(request, configured, name, each));
+async function describedConfigs(
+  request: ClusterCall,
+  configured: ConfigurableResource,
+  name: string,
+): Promise<object[]> {
+  return (await configsOf(request, configured, name)).map((each) => describedConfig(request, configured, name, each));
 }
 
 /** Streams one topic at a time, because a cluster may have many. */
@@ -238,9 +246,9 @@ async function* configsOfAllTopics(request: ClusterCall): AsyncGenerator<object[
   }
 }
 
-function described(
+function describedConfig(
   request: ClusterCall,
-  { kind, linksOf, fieldsOf }: Configured,
+  { kind, linksOf, fieldsOf }: ConfigurableResource,
   resource: string,
   config: Config,
 ): object {

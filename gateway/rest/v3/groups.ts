@@ -14,7 +14,7 @@ import { HttpError } from '../../http/http-error.ts';
 import type { Route } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';
 import type { RestServices } from '../v2/topics.ts';
-import { type ClusterCall, numberIn, ofCluster } from './services.ts';
+import { type ClusterCall, clusterHandler, numberIn } from './services.ts';
 
 const one = '/clusters/:cluster/consumer-groups/:group';
 const assignments = `${one}/consumers/:consumer/assignments`;
@@ -26,7 +26,7 @@ export function groupRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/clusters/:cluster/consumer-groups',
       summary: 'All consumer groups',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const names = (await request.client.admin.listGroups()).visible.filter(
           ({ protocolType }) => protocolType === 'consumer' || protocolType === '',
         );
@@ -42,7 +42,7 @@ export function groupRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: one,
       summary: 'One consumer group',
-      handle: ofCluster(services, async (request) => describedGroup(request, await group(request))),
+      handle: clusterHandler(services, async (request) => describedGroup(request, await group(request))),
     },
     ...memberRoutes(services),
     ...lagRoutes(services),
@@ -64,7 +64,7 @@ function memberRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/consumers`,
       summary: 'Members of a group',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { group: id, members } = await group(request);
         return request.links.list(
           'KafkaConsumerList',
@@ -77,7 +77,7 @@ function memberRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/consumers/:consumer`,
       summary: 'One member',
-      handle: ofCluster(services, async (request) =>
+      handle: clusterHandler(services, async (request) =>
         describedMember(request, request.call.part('group'), await member(request)),
       ),
     },
@@ -85,7 +85,7 @@ function memberRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: assignments,
       summary: 'Partitions that a member reads',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { memberId, assignment } = await member(request);
         const path = ['consumer-groups', request.call.part('group'), 'consumers', memberId, 'assignments'];
         const data = assignment.map((each) => describedAssignment(request, memberId, each));
@@ -96,7 +96,7 @@ function memberRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${assignments}/:topic/partitions/:partition`,
       summary: 'A partition that a member reads',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { memberId, assignment } = await member(request);
         const [topic, partition] = [request.call.part('topic'), numberIn(request.call, 'partition')];
         const found = assignment.find((each) => each.topic === topic && each.partition === partition);
@@ -187,7 +187,7 @@ function lagRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/lags`,
       summary: 'The lag of a group, by partition',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const lags = (await lagsOf(request)).sort(largestFirst).map((lag) => described(request, lag));
         return request.links.list(
           'KafkaConsumerLagList',
@@ -200,7 +200,7 @@ function lagRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/lags/:topic/partitions/:partition`,
       summary: 'The lag of a group in one partition',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const [topic, partition] = [request.call.part('topic'), numberIn(request.call, 'partition')];
         const lag = (await lagsOf(request)).find((each) => each.topic === topic && each.partition === partition);
         if (lag === undefined) throw new HttpError(404, 'The group has committed no offset for this partition.');
@@ -211,7 +211,7 @@ function lagRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/lag-summary`,
       summary: 'The largest lag of a group, and the sum of all',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const group = request.call.part('group');
         const lags = await lagsOf(request);
         const largest = lags.toSorted(largestFirst)[0];

@@ -2,10 +2,10 @@ import type { KnownPartition } from '../../../client/cluster.ts';
 import { listReassignments, type OngoingReassignment } from '../../../client/reassignments.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Route } from '../../http/route.ts';
-import { endsOf } from '../ends.ts';
+import { offsetRangeOf } from '../ends.ts';
 import type { RestServices } from '../v2/topics.ts';
 import type { Links } from './resources.ts';
-import { type ClusterCall, numberIn, ofCluster, topicNamed } from './services.ts';
+import { type ClusterCall, clusterHandler, numberIn, topicNamed } from './services.ts';
 
 const one = '/clusters/:cluster/topics/:topic';
 
@@ -18,7 +18,7 @@ export function partitionRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/partitions`,
       summary: 'Partitions of a topic',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { name, partitions } = await topicNamed(request);
         return request.links.list(
           'KafkaPartitionList',
@@ -31,18 +31,18 @@ export function partitionRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/partitions/:partition`,
       summary: 'One partition',
-      handle: ofCluster(services, async (request) => described(request, await partition(request))),
+      handle: clusterHandler(services, async (request) => described(request, await partition(request))),
     },
     {
       method: 'GET',
       path: `${one}/partitions/:partition/offset`,
       summary: 'The start and end offsets of a partition',
       query: { offset_type: 'string' },
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const type = request.call.text('offset_type') ?? 'earliest_and_latest';
         if (type !== 'earliest_and_latest') throw new HttpError(400, `offset_type:${type} is invalid`);
         const of = { topic: request.call.part('topic'), partition: (await partition(request)).partition };
-        const [first, end] = await endsOf(request.client, of);
+        const [first, end] = await offsetRangeOf(request.client, of);
         const path = ['topics', of.topic, 'partitions', of.partition];
         const fields = { topic_name: of.topic, partition_id: of.partition, earliest_offset: first, latest_offset: end };
         const namePath = [...path, 'offset_type', type];
@@ -90,7 +90,7 @@ function replicaRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/partitions/:partition/replicas`,
       summary: 'Replicas of a partition',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const found = await partition(request);
         const path = ['topics', request.call.part('topic'), 'partitions', found.partition, 'replicas'];
         return request.links.list(
@@ -104,7 +104,7 @@ function replicaRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/partitions/:partition/replicas/:broker`,
       summary: 'One replica',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const found = await partition(request);
         const broker = numberIn(request.call, 'broker');
         if (!found.replicas.includes(broker)) throw new HttpError(404, `Broker ${broker} has no replica.`);
@@ -124,7 +124,7 @@ function reassignmentRoutes(services: RestServices): Route[] {
       replicas: links.to('topics', topic, 'partitions', partition, 'replicas'),
     });
   const list = (isMeant: (moved: OngoingReassignment, topic: string) => boolean) =>
-    ofCluster(services, async (request) => {
+    clusterHandler(services, async (request) => {
       const topic = request.call.part('topic') || '-';
       const moved = [...(await listReassignments(request.client)).values()].filter((each) => isMeant(each, topic));
       const path = ['topics', topic, 'partitions', '-', 'reassignment'];
@@ -151,7 +151,7 @@ function reassignmentRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: `${one}/partitions/:partition/reassignment`,
       summary: 'The reassignment of a partition',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const name = `${request.call.part('topic')}-${numberIn(request.call, 'partition')}`;
         const moved = (await listReassignments(request.client)).get(name);
         if (moved === undefined) throw new HttpError(404, `Partition ${name} is not being reassigned.`);

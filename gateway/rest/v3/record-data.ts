@@ -27,7 +27,7 @@ export const recordData = object({
   data: anything,
 });
 
-type Given = ValueOf<typeof recordData>;
+type RecordData = ValueOf<typeof recordData>;
 
 export interface EncodedData {
   readonly bytes: Uint8Array | null;
@@ -38,13 +38,13 @@ export interface EncodedData {
 /** Throws HttpError if the data does not match its declared type or schema. */
 export async function encodedData(
   payloads: Payloads,
-  given: Given | undefined,
+  given: RecordData | undefined,
   topic: string,
   part: 'key' | 'value',
 ): Promise<EncodedData> {
   if (given === undefined) return { bytes: null, described: undefined };
   const type = given.type?.toUpperCase();
-  refuseContradictions(given, type);
+  rejectConflictingFields(given, type);
   if (given.data === null) return { bytes: null, described: { type: type ?? 'BINARY', size: 0 } };
   const stored = await schemaFor(payloads, given, type, { topic, part });
   if (stored === null) {
@@ -59,7 +59,7 @@ export async function encodedData(
 const ofSchema = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema'] as const;
 
 /** Rejects conflicting fields, because ignoring one would write a record that the caller did not intend. */
-function refuseContradictions(given: Given, type: string | undefined): void {
+function rejectConflictingFields(given: RecordData, type: string | undefined): void {
   if (type !== undefined && !plainTypes.includes(type) && schemaTypes[type] === undefined)
     throw new HttpError(400, `unknown type: ${given.type}`);
   const named = ofSchema.filter((name) => given[name] !== undefined);
@@ -74,7 +74,7 @@ function refuseContradictions(given: Given, type: string | undefined): void {
 /** Returns null for schemaless data. Without an explicit type, data is schemaless if the subject has no schema. */
 async function schemaFor(
   payloads: Payloads,
-  given: Given,
+  given: RecordData,
   type: string | undefined,
   of: { readonly topic: string; readonly part: 'key' | 'value' },
 ): Promise<SchemaVersion | null> {

@@ -11,7 +11,7 @@ import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { encodedData, recordData } from './record-data.ts';
 import { type PendingResponse, responsesInOrder } from './responses-in-order.ts';
-import { type ClusterCall, ofCluster } from './services.ts';
+import { type ClusterCall, clusterHandler } from './services.ts';
 
 const maxEntries = 10_000;
 /** The limits on a stream's in-flight records. */
@@ -40,14 +40,14 @@ export function recordRoutes(services: RestServices): Route[] {
       path: '/clusters/:cluster/topics/:topic/records',
       summary: 'Writes records: JSON objects, one after the other, each acknowledged when it is written',
       isStreamed: true,
-      handle: ofCluster(services, (request) => writeStream(services, request)),
+      handle: clusterHandler(services, (request) => writeStream(services, request)),
     }),
     withBody(batch, {
       method: 'POST',
       path: '/clusters/:cluster/topics/:topic/records:batch',
       summary: 'Writes several records, with a response for each',
       maxBodyBytes: maxProduceBytes,
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { entries } = await request.call.body();
         const ids = checkedIds(entries.map(({ id }) => id));
         const producer = await services.producer();

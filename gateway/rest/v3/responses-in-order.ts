@@ -12,7 +12,7 @@ export interface InOrderLimits {
 
 type Result<Response> = { readonly response: Response } | { readonly error: unknown };
 
-interface Waiting<Response> {
+interface QueueEntry<Response> {
   readonly size: number;
   /** Undefined while the work runs. */
   result: Result<Response> | undefined;
@@ -27,7 +27,7 @@ export async function* responsesInOrder<Item, Response>(
   begin: (item: Item) => Promise<PendingResponse<Response>>,
   limits: InOrderLimits,
 ): AsyncGenerator<Response[], void, void> {
-  const line = new Line<Response>(limits);
+  const line = new ResponseQueue<Response>(limits);
   void line.beginAll(items, begin);
   try {
     for (;;) {
@@ -41,9 +41,9 @@ export async function* responsesInOrder<Item, Response>(
   }
 }
 
-class Line<Response> {
+class ResponseQueue<Response> {
   readonly #limits: InOrderLimits;
-  readonly #waiting: Waiting<Response>[] = [];
+  readonly #waiting: QueueEntry<Response>[] = [];
   #size = 0;
   #isClosed = false;
   /** Set when the input has ended. */
@@ -73,7 +73,7 @@ class Line<Response> {
     } catch (error) {
       this.#end = { error };
     }
-    this.#tell();
+    this.#notify();
   }
 
   /** Returns the next completed responses, or null after the last. Throws if an error is next. */
@@ -88,7 +88,7 @@ class Line<Response> {
       this.#waiting.shift();
       this.#size -= next.size;
     }
-    if (responses.length > 0) this.#tell();
+    if (responses.length > 0) this.#notify();
     else if (this.#waiting.length === 0 && this.#end !== null) {
       if ('error' in this.#end) throw this.#end.error;
       return null;
@@ -98,7 +98,7 @@ class Line<Response> {
 
   close(): void {
     this.#isClosed = true;
-    this.#tell();
+    this.#notify();
   }
 
   get #isFull(): boolean {
@@ -107,12 +107,12 @@ class Line<Response> {
   }
 
   #add({ response, size }: PendingResponse<Response>): void {
-    const entry: Waiting<Response> = { size, result: undefined };
+    const entry: QueueEntry<Response> = { size, result: undefined };
     this.#waiting.push(entry);
     this.#size += size;
     const settled = (result: Result<Response>): void => {
       entry.result = result;
-      if (this.#waiting[0] === entry) this.#tell();
+      if (this.#waiting[0] === entry) this.#notify();
     };
     response.then(
       (value) => settled({ response: value }),
@@ -120,7 +120,7 @@ class Line<Response> {
     );
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#change.resolve();
     this.#change = Promise.withResolvers();
   }

@@ -19,7 +19,7 @@ export interface ClusterCall<Body = unknown> {
 export type ClusterHandler<Body = unknown> = (request: ClusterCall<Body>) => unknown;
 
 /** Throws HttpError if the id is another cluster's. */
-export function ofCluster<Body>({ client: connected }: RestServices, handle: ClusterHandler<Body>) {
+export function clusterHandler<Body>({ client: connected }: RestServices, handle: ClusterHandler<Body>) {
   return async (call: Call<Body>): Promise<unknown> => {
     const client = await connected();
     const cluster = await client.call(apiKey.DescribeCluster, {});

@@ -7,6 +7,7 @@ import { Reply, type Route, withBody } from '../../http/route.ts';
 import {
   flag,
   int32,
+  integer,
   listOf,
   mapOf,
   object,
@@ -15,11 +16,10 @@ import {
   scalar,
   text,
   type ValueOf,
-  whole,
 } from '../../http/shapes.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { partitionRoutes } from './partitions.ts';
-import { type ClusterCall, ofCluster, topicNamed } from './services.ts';
+import { type ClusterCall, clusterHandler, topicNamed } from './services.ts';
 
 const one = '/clusters/:cluster/topics/:topic';
 const controllerWaitMs = 30_000;
@@ -29,7 +29,7 @@ interface Assignment {
   readonly brokerIds: number[];
 }
 
-const partitionNumber = whole(0, 2 ** 31 - 1);
+const partitionNumber = integer(0, 2 ** 31 - 1);
 const byPartition = mapOf(listOf(int32));
 const inList = listOf(object({ partition_id: partitionNumber, broker_ids: listOf(int32) }));
 /** The brokers of each partition: `{"0": [1, 2]}`, or a list. */
@@ -65,7 +65,7 @@ export function topicRoutes(services: RestServices): Route[] {
       path: '/clusters/:cluster/topics',
       summary: 'All topics',
       query: withOperations,
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const topics = (await request.client.admin.listTopics()).visible;
         const operations = await operationsOf(request, null);
         const data = topics.map((topic) => describedTopic(request, topic, operations.get(topic.name)));
@@ -76,14 +76,14 @@ export function topicRoutes(services: RestServices): Route[] {
       method: 'POST',
       path: '/clusters/:cluster/topics',
       summary: 'Creates a topic',
-      handle: ofCluster(services, createTopic),
+      handle: clusterHandler(services, createTopic),
     }),
     {
       method: 'GET',
       path: one,
       summary: 'One topic',
       query: withOperations,
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const topic = await topicNamed(request);
         const operations = await operationsOf(request, [topic.name]);
         return describedTopic(request, topic, operations.get(topic.name));
@@ -93,7 +93,7 @@ export function topicRoutes(services: RestServices): Route[] {
       method: 'PATCH',
       path: one,
       summary: 'Adds partitions to a topic',
-      handle: ofCluster(services, async (request) => {
+      handle: clusterHandler(services, async (request) => {
         const { partitions_count: count } = await request.call.body();
         const topics = [{ name: request.call.part('topic'), count, assignments: null }];
         const body = { topics, timeoutMs: controllerWaitMs };
@@ -106,7 +106,7 @@ export function topicRoutes(services: RestServices): Route[] {
       method: 'DELETE',
       path: one,
       summary: 'Deletes a topic',
-      handle: ofCluster(services, async ({ call, client }) => {
+      handle: clusterHandler(services, async ({ call, client }) => {
         await client.admin.deleteTopic(call.part('topic'));
         return new Reply(204, null);
       }),
@@ -162,7 +162,7 @@ function describedTopic(
   return topicResource(request, { name, isInternal, ...counts }, operations);
 }
 
-interface TopicFacts {
+interface TopicInfo {
   readonly name: string;
   readonly isInternal: boolean;
   readonly numPartitions: number;
@@ -171,7 +171,7 @@ interface TopicFacts {
 
 function topicResource(
   { links }: ClusterCall,
-  { name, isInternal, numPartitions, replicationFactor }: TopicFacts,
+  { name, isInternal, numPartitions, replicationFactor }: TopicInfo,
   operations: readonly string[] = [],
 ): object {
   return links.resource('KafkaTopic', ['topics', name], {

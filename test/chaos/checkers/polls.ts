@@ -22,13 +22,13 @@ export function polls({ polls: all, finalReads }: History): Finding[] {
       if (offset === expected) continue;
       const what = `${consumer} went from offset ${expected - 1} to ${offset} of partition ${partition}`;
       if (offset < expected) findings.push({ kind: 'poll-back', what });
-      else if (isAny(there.get(partition), expected, offset)) findings.push({ kind: 'poll-skip', what });
+      else if (hasOffsetBetween(there.get(partition), expected, offset)) findings.push({ kind: 'poll-skip', what });
     }
   }
   return findings;
 }
 
-function isAny(offsets: ReadonlySet<number> | undefined, from: number, to: number): boolean {
+function hasOffsetBetween(offsets: ReadonlySet<number> | undefined, from: number, to: number): boolean {
   for (let offset = from; offset < to; offset++) if (offsets?.has(offset) === true) return true;
   return false;
 }

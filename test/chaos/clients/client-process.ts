@@ -1,7 +1,7 @@
 /** A client that runs as a child process and communicates in lines of text. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { dieWithUs } from '../../support/nodes/run-command.ts';
+import { killOnExit } from '../../support/nodes/run-command.ts';
 
 const keptCharacters = 4000;
 
@@ -17,21 +17,21 @@ export interface ClientProcessOptions {
 export class ClientProcess {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
-  #isToEnd = false;
-  #lastWords = '';
+  #isExitExpected = false;
+  #outputTail = '';
 
   constructor({ file, args, line, died }: ClientProcessOptions) {
     this.#child = spawn(file, args);
-    dieWithUs(this.#child);
+    killOnExit(this.#child);
     for (const stream of [this.#child.stdout, this.#child.stderr]) createInterface({ input: stream }).on('line', line);
     this.#child.stderr.on('data', (chunk: Buffer) => {
-      this.#lastWords = (this.#lastWords + chunk.toString()).slice(-keptCharacters);
+      this.#outputTail = (this.#outputTail + chunk.toString()).slice(-keptCharacters);
     });
     // A write fails if the process has exited, which the close handler already reports.
     this.#child.stdin.on('error', () => {});
     this.#ended = new Promise((resolve) => {
       this.#child.once('close', (code, signal) => {
-        if (!this.#isToEnd) died(`ended with ${code ?? signal}: ${this.#lastWords}`);
+        if (!this.#isExitExpected) died(`ended with ${code ?? signal}: ${this.#outputTail}`);
         resolve();
       });
     });
@@ -43,13 +43,13 @@ export class ClientProcess {
 
   /** Closes the process's standard input and waits for it to exit. */
   finish(): Promise<void> {
-    this.#isToEnd = true;
+    this.#isExitExpected = true;
     this.#child.stdin.end();
     return this.#ended;
   }
 
   kill(): Promise<void> {
-    this.#isToEnd = true;
+    this.#isExitExpected = true;
     this.#child.kill('SIGKILL');
     return this.#ended;
   }

@@ -4,7 +4,7 @@ import { apacheKafkaClasspath, javaFlags } from '../../support/apache/apache-kaf
 import { javaProgram } from '../../support/apache/java-program.ts';
 import type { SendOutcome } from '../history.ts';
 import { ClientProcess } from './client-process.ts';
-import type { Library, LibraryClient, LibraryPlace } from './library.ts';
+import type { Library, LibraryClient, LibraryOptions } from './library.ts';
 
 const source = join(import.meta.dirname, '../../support/apache/java/ChaosClient.java');
 const heapMb = 128;
@@ -15,20 +15,20 @@ export const java: Library = {
 };
 
 class JavaClient implements LibraryClient {
-  readonly #place: LibraryPlace;
+  readonly #options: LibraryOptions;
   readonly #process: ClientProcess;
   /** The callbacks of pending sends, keyed by value. */
   readonly #waiting = new Map<string, (outcome: SendOutcome) => void>();
   #whenFlushed: () => void = () => {};
 
-  constructor(place: LibraryPlace) {
-    this.#place = place;
+  constructor(place: LibraryOptions) {
+    this.#options = place;
     const classpath = apacheKafkaClasspath();
     if (classpath === null) throw new Error('Apache Kafka is not at hand');
     this.#process = new ClientProcess({
       file: 'java',
       args: [...javaFlags(heapMb), ...javaProgram(source, classpath), place.brokers.join(','), place.topic],
-      line: (text) => this.#told(text.split(' ')),
+      line: (text) => this.#onLine(text.split(' ')),
       died: (lastWords) => {
         place.surprised('producer', lastWords);
         this.#abandon();
@@ -53,14 +53,14 @@ class JavaClient implements LibraryClient {
     this.#abandon();
   }
 
-  #told([word, ...rest]: readonly string[]): void {
+  #onLine([word, ...rest]: readonly string[]): void {
     if (word === 'acknowledged') this.#settle(rest[0], { kind: 'acknowledged', offset: Number(rest[1]) });
     else if (word === 'unknown') this.#settle(rest[0], { kind: 'unknown', error: rest.slice(1).join(' ') });
     else if (word === 'seen') {
       const [session, partition, offset, value] = rest;
-      this.#place.seen(Number(session), Number(partition), { offset: Number(offset), value });
+      this.#options.seen(Number(session), Number(partition), { offset: Number(offset), value });
     } else if (word === 'surprise') {
-      this.#place.surprised(rest[0] === 'producer' ? 'producer' : 'consumer', rest.slice(1).join(' '));
+      this.#options.surprised(rest[0] === 'producer' ? 'producer' : 'consumer', rest.slice(1).join(' '));
     } else if (word === 'flushed') this.#whenFlushed();
   }
 

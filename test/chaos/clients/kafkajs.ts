@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
 import type { SendOutcome } from '../history.ts';
-import type { Library, LibraryClient, LibraryPlace } from './library.ts';
+import type { Library, LibraryClient, LibraryOptions } from './library.ts';
 
 const requestTimeoutMs = 4000;
 const retryMs = 200;
@@ -18,7 +18,7 @@ export const kafkaJs: Library = {
 };
 
 class KafkaJsClient implements LibraryClient {
-  readonly #place: LibraryPlace;
+  readonly #options: LibraryOptions;
   readonly #producer: kafkajs.Producer;
   readonly #consumer: kafkajs.Consumer;
   readonly #connected: Promise<void>;
@@ -26,8 +26,8 @@ class KafkaJsClient implements LibraryClient {
   #isClosed = false;
   readonly #closed = Promise.withResolvers<SendOutcome>();
 
-  constructor(place: LibraryPlace) {
-    this.#place = place;
+  constructor(place: LibraryOptions) {
+    this.#options = place;
     const kafka = new kafkajs.Kafka({
       brokers: [...place.brokers],
       clientId: 'chaos',
@@ -38,7 +38,7 @@ class KafkaJsClient implements LibraryClient {
     });
     this.#producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
     this.#consumer = kafka.consumer({ groupId: 'chaos-kafkajs' });
-    this.#connected = this.#retried(() => this.#producer.connect());
+    this.#connected = this.#withRetries(() => this.#producer.connect());
     this.#consuming = this.#consume();
   }
 
@@ -56,7 +56,7 @@ class KafkaJsClient implements LibraryClient {
   }
 
   /** kafkajs does not retry its startup steps. */
-  async #retried(run: () => Promise<void>): Promise<void> {
+  async #withRetries(run: () => Promise<void>): Promise<void> {
     while (!this.#isClosed) {
       try {
         return await run();
@@ -68,7 +68,7 @@ class KafkaJsClient implements LibraryClient {
   }
 
   async #send(partition: number, value: string): Promise<SendOutcome> {
-    const { topic, surprised } = this.#place;
+    const { topic, surprised } = this.#options;
     try {
       await this.#connected;
       const [{ baseOffset }] = await this.#producer.send({ topic, acks: -1, messages: [{ partition, value }] });
@@ -81,7 +81,7 @@ class KafkaJsClient implements LibraryClient {
   }
 
   async #consume(): Promise<void> {
-    const { topic, seen, surprised } = this.#place;
+    const { topic, seen, surprised } = this.#options;
     const consumer = this.#consumer;
     // kafkajs delivers at least once, and records fetched before a rejoin can arrive after it with no sign of the
     // rewind. Every rewind therefore starts a new session here, and only skipped records count as errors.
@@ -89,8 +89,8 @@ class KafkaJsClient implements LibraryClient {
     consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
       if (!restart) surprised('consumer', error.message);
     });
-    await this.#retried(() => consumer.connect());
-    await this.#retried(() => consumer.subscribe({ topic, fromBeginning: true }));
+    await this.#withRetries(() => consumer.connect());
+    await this.#withRetries(() => consumer.subscribe({ topic, fromBeginning: true }));
     await consumer.run({
       eachMessage: async ({ partition, message }) => {
         const offset = Number(message.offset);

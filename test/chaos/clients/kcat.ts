@@ -7,7 +7,7 @@
 import { kcatPath } from '../../support/clients/kcat.ts';
 import type { SendOutcome } from '../history.ts';
 import { ClientProcess } from './client-process.ts';
-import type { Library, LibraryClient, LibraryPlace } from './library.ts';
+import type { Library, LibraryClient, LibraryOptions } from './library.ts';
 
 /** kcat reads its input in chunks of this size, and skips empty lines. */
 const readBytes = 1024;
@@ -32,12 +32,12 @@ export const kcat: Library = {
 };
 
 class KcatClient implements LibraryClient {
-  readonly #place: LibraryPlace;
+  readonly #options: LibraryOptions;
   readonly #producers: readonly KcatProducer[];
   #consumer: ClientProcess;
 
-  constructor(place: LibraryPlace) {
-    this.#place = place;
+  constructor(place: LibraryOptions) {
+    this.#options = place;
     this.#producers = Array.from({ length: place.partitions }, (_, partition) => new KcatProducer(place, partition));
     this.#consumer = this.#consume();
   }
@@ -55,7 +55,7 @@ class KcatClient implements LibraryClient {
   }
 
   #consume(): ClientProcess {
-    const { brokers, topic, seen, surprised } = this.#place;
+    const { brokers, topic, seen, surprised } = this.#options;
     const how = ['-o', 'beginning', '-u', '-q', '-f', 'seen %p %o %s\\n', '-X', 'auto.offset.reset=error'];
     let hasSeen = false;
     return new ClientProcess({
@@ -81,7 +81,7 @@ class KcatProducer {
   /** The callbacks of sends that have no delivery report yet, oldest first. */
   readonly #waiting: ((outcome: SendOutcome) => void)[] = [];
 
-  constructor({ brokers, topic, surprised }: LibraryPlace, partition: number) {
+  constructor({ brokers, topic, surprised }: LibraryOptions, partition: number) {
     const set = Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
     this.#process = new ClientProcess({
       file: programPath(),

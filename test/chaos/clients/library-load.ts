@@ -1,9 +1,9 @@
 /** Runs one client library against all partitions of a topic. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Recorder } from '../recorder.ts';
-import type { Library, LibraryClient, LibraryPlace } from './library.ts';
+import type { Library, LibraryClient, LibraryOptions } from './library.ts';
 
-export interface LibraryLoadOptions extends Pick<LibraryPlace, 'brokers' | 'topic' | 'partitions'> {
+export interface LibraryLoadOptions extends Pick<LibraryOptions, 'brokers' | 'topic' | 'partitions'> {
   readonly name: string;
   readonly library: Library;
   /** The history has one producer per partition, numbered from this value. */

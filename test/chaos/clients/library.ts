@@ -1,7 +1,7 @@
 /** The interface through which a chaos run drives a client library. */
 import type { SeenRecord, SendOutcome } from '../history.ts';
 
-export interface LibraryPlace {
+export interface LibraryOptions {
   /** `host:port` of every broker. */
   readonly brokers: readonly string[];
   readonly topic: string;
@@ -25,5 +25,5 @@ export interface LibraryClient {
 export interface Library {
   /** Whether each partition is limited to one record in flight. */
   readonly isOneAtATime: boolean;
-  open(place: LibraryPlace): LibraryClient;
+  open(place: LibraryOptions): LibraryClient;
 }

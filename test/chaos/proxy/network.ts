@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connectionOwner } from './connection-owner.ts';
 import { type Link, Pump } from './pump.ts';
 
-interface Passage {
+interface ProxiedConnection {
   readonly from: number;
   readonly to: number;
   readonly sockets: readonly [Socket, Socket];
@@ -15,7 +15,7 @@ const host = '127.0.0.1';
 export class Network {
   readonly #pids: () => ReadonlyMap<number, number>;
   readonly #links = new Map<string, Link>();
-  readonly #passages = new Set<Passage>();
+  readonly #connections = new Set<ProxiedConnection>();
   readonly #servers: Server[] = [];
   /** Counts connections from processes other than nodes, which pass through unaffected. */
   strangers = 0;
@@ -50,7 +50,7 @@ export class Network {
 
   /** Resets the connections between two nodes, as a router restart would. */
   reset(one: number, other: number): void {
-    for (const { from, to, sockets } of this.#passages) {
+    for (const { from, to, sockets } of this.#connections) {
       if ((from === one && to === other) || (from === other && to === one)) {
         for (const socket of sockets) socket.resetAndDestroy();
       }
@@ -67,7 +67,7 @@ export class Network {
 
   close(): void {
     for (const server of this.#servers) server.close();
-    for (const { sockets } of this.#passages) for (const socket of sockets) socket.destroy();
+    for (const { sockets } of this.#connections) for (const socket of sockets) socket.destroy();
   }
 
   #accept(socket: Socket, to: number, target: number): void {
@@ -85,12 +85,12 @@ export class Network {
       new Pump(other, socket, this.#linkOf(to, from)),
     ] as const;
     const passage = { from, to, sockets, pumps };
-    this.#passages.add(passage);
+    this.#connections.add(passage);
     let open = 2;
     for (const each of sockets) {
       each.on('close', () => {
         open -= 1;
-        if (open === 0) this.#passages.delete(passage);
+        if (open === 0) this.#connections.delete(passage);
       });
     }
     for (const pump of pumps) pump.drain();
@@ -106,6 +106,6 @@ export class Network {
   }
 
   #changed(): void {
-    for (const { pumps } of this.#passages) for (const pump of pumps) pump.drain();
+    for (const { pumps } of this.#connections) for (const pump of pumps) pump.drain();
   }
 }

@@ -7,7 +7,7 @@ export interface Link {
   delayMs: number;
 }
 
-interface Waiting {
+interface QueuedChunk {
   readonly dueMs: number;
   /** Null marks the end of the connection. */
   readonly bytes: Buffer | null;
@@ -21,7 +21,7 @@ export class Pump {
   readonly #source: Socket;
   readonly #sink: Socket;
   readonly #link: Link;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedChunk[] = [];
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -29,9 +29,9 @@ export class Pump {
     this.#source = source;
     this.#sink = sink;
     this.#link = link;
-    source.on('data', (bytes: Buffer) => this.#take(bytes));
+    source.on('data', (bytes: Buffer) => this.#enqueue(bytes));
     source.on('error', () => {});
-    source.on('close', () => this.#take(null));
+    source.on('close', () => this.#enqueue(null));
     sink.on('drain', () => this.drain());
     sink.on('close', () => clearTimeout(this.#timer));
     if (link.isBlocked) source.pause();
@@ -42,9 +42,9 @@ export class Pump {
     clearTimeout(this.#timer);
     while (!this.#link.isBlocked && this.#waiting.length > 0 && !this.#sink.writableNeedDrain) {
       const { dueMs, bytes } = this.#waiting[0];
-      const leftMs = dueMs - performance.now();
-      if (leftMs > 0) {
-        this.#timer = setTimeout(() => this.drain(), leftMs);
+      const remainingMs = dueMs - performance.now();
+      if (remainingMs > 0) {
+        this.#timer = setTimeout(() => this.drain(), remainingMs);
         break;
       }
       this.#waiting.shift();
@@ -56,7 +56,7 @@ export class Pump {
     else this.#source.resume();
   }
 
-  #take(bytes: Buffer | null): void {
+  #enqueue(bytes: Buffer | null): void {
     this.#waiting.push({ dueMs: performance.now() + this.#link.delayMs, bytes });
     this.#waitingBytes += bytes?.length ?? 0;
     this.drain();

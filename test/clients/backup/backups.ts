@@ -5,7 +5,7 @@ import { TransactionIndex } from '#engine/log/transaction-index.ts';
 import { type CreateOptions, createBackup } from '../../../cli/millrace/backup/create.ts';
 import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import type { Client } from '../../../client/client.ts';
-import { type ReadRecord, readRecords } from '../../../client/read-records.ts';
+import { type ConsumerRecord, readRecords } from '../../../client/read-records.ts';
 import { BackupDestination, storedSegment } from '../../../operations/backup/destination.ts';
 import type { Manifest, PartitionEntry } from '../../../operations/backup/manifest.ts';
 import { MemoryBucket } from '../../support/worlds/memory-bucket.ts';
@@ -14,7 +14,7 @@ export interface ReadPartition {
   readonly entry: PartitionEntry;
   readonly bytes: Buffer;
   /** The records that a read_committed consumer gets after a restore. */
-  readonly committed: readonly ReadRecord[];
+  readonly committed: readonly ConsumerRecord[];
 }
 
 export async function readPartitions(

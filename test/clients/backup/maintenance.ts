@@ -13,7 +13,7 @@ import { prune } from '../../../cli/millrace/backup/prune.ts';
 import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import { BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
-import { dieWithUs } from '../../support/nodes/run-command.ts';
+import { killOnExit } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { Backups, fill } from './backups.ts';
@@ -27,7 +27,7 @@ const filesIn = (cwd: string): string[] =>
 function begin(t: TestContext, line: string) {
   const words = [program, ...line.split(' '), '--server', node.bootstrap, '--command-config', loginFile];
   const child = spawn(process.execPath, words, { stdio: 'ignore' });
-  dieWithUs(child);
+  killOnExit(child);
   t.after(() => child.kill('SIGKILL'));
   return child;
 }
@@ -200,7 +200,7 @@ test('--every keeps the line breaks of a multi-line error', async (t) => {
   await once(server, 'listening');
   const line = `backup create --to ${tempDirFor(t)} --every 1h --wait 1 --server 127.0.0.1:${(server.address() as AddressInfo).port}`;
   const child = spawn(process.execPath, [program, ...line.split(' ')], { stdio: ['ignore', 'ignore', 'pipe'] });
-  dieWithUs(child);
+  killOnExit(child);
   t.after(() => child.kill('SIGKILL'));
   let printed = '';
   child.stderr.on('data', (chunk) => (printed += chunk));

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { connect } from '../../../client/client.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import { ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -36,5 +36,5 @@ writeFileSync(loginFile, propertiesText(saslClient('PLAIN')));
 
 /** Runs `millrace LINE`, asserts its exit status, and returns its output. */
 export function millrace(line: string, status = 0): Promise<string> {
-  return new MillraceHere(node.bootstrap).run(`${line} --command-config ${loginFile}`, status);
+  return new InProcessCli(node.bootstrap).run(`${line} --command-config ${loginFile}`, status);
 }

@@ -9,7 +9,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { prune } from '../../../cli/millrace/backup/prune.ts';
 import { folders } from '../../../operations/backup/destination.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
-import { dieWithUs } from '../../support/nodes/run-command.ts';
+import { killOnExit } from '../../support/nodes/run-command.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -36,7 +36,7 @@ test('an encrypted backup resumes after kill -9', async (t) => {
   const slowly = `${line} --throttle 20kB --segment-size 5kB --server ${node.bootstrap} --command-config ${loginFile}`;
   const program = join(import.meta.dirname, '../../../bin/millrace.js');
   const child = spawn(process.execPath, [program, ...slowly.split(' ')], { stdio: 'ignore' });
-  dieWithUs(child);
+  killOnExit(child);
   const checkpoints = () => globSync(`${home}/backups/${folders.checkpoints}*`).filter((path) => /-\w{32}$/.test(path));
   await until(() => checkpoints().length > 0);
   child.kill('SIGKILL');

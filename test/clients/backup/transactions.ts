@@ -10,7 +10,12 @@ import { Backups, readPartitions, textOf } from './backups.ts';
 const partitions = [0, 1, 2];
 
 /** Each transaction writes its number into all partitions, and commits it as an offset. Every fifth is aborted. */
-async function transact(client: Client, topic: string, id: string, goesOn: (count: number) => boolean): Promise<void> {
+async function transact(
+  client: Client,
+  topic: string,
+  id: string,
+  untilMoreAcknowledged: (count: number) => boolean,
+): Promise<void> {
   const to = { coordinatorOf: { transaction: id }, isRepeatable: true, newestVersion: 3 };
   const { producerId, producerEpoch } = await eventually(async () => {
     const response = await client.call(
@@ -21,7 +26,7 @@ async function transact(client: Client, topic: string, id: string, goesOn: (coun
     return response.errorCode === 0 && response;
   });
   const own = { transactionalId: id, producerId, producerEpoch };
-  for (let number = 0; goesOn(number); number++) {
+  for (let number = 0; untilMoreAcknowledged(number); number++) {
     await eventually(
       async () => (await client.call(apiKey.AddOffsetsToTxn, { ...own, groupId: id }, to)).errorCode === 0,
     );
@@ -55,7 +60,7 @@ async function transact(client: Client, topic: string, id: string, goesOn: (coun
 }
 
 /** These producers never bump their epoch, so a batch does not identify its transaction. */
-export async function transactionsAreWhole(connect: () => Promise<Client>, backupCount: number): Promise<void> {
+export async function checkTransactionsAtomic(connect: () => Promise<Client>, backupCount: number): Promise<void> {
   await using client = await connect();
   await client.admin.createTopic({ name: 'ledger', partitions: partitions.length });
   const backups = new Backups(client, ['ledger']);

@@ -5,7 +5,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { waitTimeoutMs } from '../../support/nodes/until.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
-import { picture, respond, startBrowser } from '../browser.ts';
+import { answerDialog, saveScreenshot, startBrowser } from '../browser.ts';
 import { nodes } from './pair.ts';
 
 test('the console works with Apache Kafka, and points out Millrace-only features', async (t) => {
@@ -28,14 +28,14 @@ test('the console works with Apache Kafka, and points out Millrace-only features
   const save = async (label: string, value: string): Promise<void> => {
     await page.getByLabel(label).fill(value);
     await page.getByRole('button', { name: 'Save the queue' }).click();
-    await respond(page, 'Configure it');
+    await answerDialog(page, 'Configure it');
   };
   await save('Delivery attempts', '3');
   await page.getByText('The queue is configured.').waitFor();
   await save('Backoff (ms', '500');
   await page.getByRole('alert').getByText('need Millrace brokers').waitFor();
   await page.getByRole('row', { name: /share.record.lock.duration.ms .*lock.* 30 seconds/ }).waitFor();
-  await picture(page, 'apache-queue');
+  await saveScreenshot(page, 'apache-queue');
 
   await page.request.post('/console/api/balance', { data: { throttle: 1e6, sample: 0, tolerance: 10 } });
   await page.goto('/#/balance');

@@ -134,7 +134,7 @@ test('groups without members are listed, described, reset and deleted as by Apac
 });
 
 /** Joins two members, one of them static, and waits for their assignments. */
-async function join2(client: Client, t: TestContext): Promise<undefined> {
+async function joinConsumers(client: Client, t: TestContext): Promise<undefined> {
   await client.admin.createTopic({ name: 'shared', partitions: 3 });
   const settings = { topics: ['shared'], group: 'busy' };
   const readers = [client.reader({ ...settings, instanceId: 'one' }), client.reader(settings)];
@@ -153,7 +153,7 @@ test('group members are shown as in Apache Kafka, and an active group cannot be 
     'kafka-consumer-groups --delete --group busy',
   ];
   await compareOnBoth([...describes.map((line) => line.replace('readers@', 'busy')), ...changes], (client) =>
-    join2(client, t),
+    joinConsumers(client, t),
   );
 });
 

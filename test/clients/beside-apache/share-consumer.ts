@@ -33,7 +33,7 @@ const read = (consumer: ShareConsumer): Promise<LockedRecord[]> => consumer.read
 const seen = (records: readonly LockedRecord[]) => records.map((each) => `${each.offset}x${each.deliveryCount}`);
 
 /** Waits on the lag, because Apache Kafka persists a start offset only with the next change. */
-function lagIs(client: Client, group: string, lag: number): Promise<void> {
+function untilLag(client: Client, group: string, lag: number): Promise<void> {
   return until(async () => {
     const offsets = await shareGroupOffsets(client, group);
     return offsets.length > 0 && offsets.every((each) => each.lag === lag);
@@ -62,14 +62,14 @@ test('a share consumer accepts, releases, rejects and renews records, and releas
     records[3]!.accept();
     await first.close();
     assert.deepEqual((await describeShareGroup(client, 'words')).members, []);
-    await lagIs(client, 'words', 2);
+    await untilLag(client, 'words', 2);
     await using second = client.shareConsumer(settings);
     const rest: LockedRecord[] = [];
     while (rest.length < 2) rest.push(...(await read(second)));
     assert.deepEqual(rest.map(({ offset }) => offset).sort(), [4, 5]);
     for (const record of rest) record.accept();
     // No request follows, so the acknowledgements must be sent on their own.
-    await lagIs(client, 'words', 0);
+    await untilLag(client, 'words', 0);
   }
 });
 
@@ -94,7 +94,7 @@ test('each record of several partitions is delivered to exactly one share consum
     };
     await Promise.all([work('record_limit'), work('record_limit'), work('batch_optimized')]);
     assert.deepEqual([done.length, new Set(done).size], [300, 300]);
-    await lagIs(client, 'many', 0);
+    await untilLag(client, 'many', 0);
   }
 });
 
@@ -115,7 +115,7 @@ test('millrace group shows share and streams groups, without locks on Apache Kaf
     records[1]!.accept();
     records[2]!.release();
     await consumer.commit();
-    await lagIs(client, 'shown', 8);
+    await untilLag(client, 'shown', 8);
     const counts = { waiting: ifOurs(6), locked: ifOurs(2), paused: ifOurs(0), toDeadLetters: ifOurs(0) };
     const place = { topic: 'shown', partition: 0 };
     assert.deepEqual(await group('describe shown'), [
@@ -125,7 +125,7 @@ test('millrace group shows share and streams groups, without locks on Apache Kaf
     assert.deepEqual([member!.locked, member!.reads], [ifOurs(2), ['shown-0']]);
     await consumer.close();
     await group('reset shown --topic shown --to 7');
-    await lagIs(client, 'shown', 2);
+    await untilLag(client, 'shown', 2);
     // A leader may report stale state for up to a second after the last member has left.
     await until(async () => (await group('describe shown'))[0]!.waiting === ifOurs(2));
 

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
-import { ShareWitness, unknownTopicId } from '../../support/apache/share-witness.ts';
+import { ShareRecorder, unknownTopicId } from '../../support/apache/share-recorder.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { nodes } from './pair.ts';
@@ -15,11 +15,11 @@ const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
 async function compare(
   t: TestContext,
   groupId: string,
-  scenario: (witness: ShareWitness) => Promise<void>,
+  scenario: (witness: ShareRecorder) => Promise<void>,
 ): Promise<void> {
   const [theirs, ours] = await Promise.all(
     [nodes.theirs, nodes.ours].map(async ({ port }) => {
-      const witness = await ShareWitness.start(port, groupId, t);
+      const witness = await ShareRecorder.start(port, groupId, t);
       await scenario(witness);
       return witness.notes;
     }),
@@ -34,7 +34,7 @@ async function compare(
   assert.equal(ours.length, theirs.length);
 }
 
-function beat(witness: ShareWitness, fields: object): Promise<ShareGroupHeartbeatResponse> {
+function sendHeartbeat(witness: ShareRecorder, fields: object): Promise<ShareGroupHeartbeatResponse> {
   return witness.ask('ShareGroupHeartbeat', { groupId: witness.groupId, memberId: 'm', memberEpoch: 0, ...fields });
 }
 
@@ -50,9 +50,9 @@ test('malformed share group requests are rejected as in Apache Kafka', async (t)
       { groupId: '' },
       { rackId: '' },
     ]) {
-      await beat(witness, { subscribedTopicNames, ...fields });
+      await sendHeartbeat(witness, { subscribedTopicNames, ...fields });
     }
-    for (const memberEpoch of [-2, -1, 0, 1]) await beat(witness, { memberEpoch, subscribedTopicNames: [] });
+    for (const memberEpoch of [-2, -1, 0, 1]) await sendHeartbeat(witness, { memberEpoch, subscribedTopicNames: [] });
     await witness.ask('ShareGroupDescribe', { groupIds: ['', groupId], includeAuthorizedOperations: true });
     for (const id of ['', groupId]) {
       await witness.ask('AlterShareGroupOffsets', { groupId: id, topics: [] });
@@ -94,7 +94,7 @@ test('requests for the wrong group type are rejected as in Apache Kafka', async 
       topicPartitions: [],
     };
     for (const memberEpoch of [0, -1]) {
-      await beat(witness, { memberEpoch, subscribedTopicNames: [name] });
+      await sendHeartbeat(witness, { memberEpoch, subscribedTopicNames: [name] });
       await commit();
       await witness.ask('OffsetFetch', { groups: [{ groupId, topics: [{ name, partitionIndexes: [0] }] }] }, 9);
       await witness.ask('OffsetDelete', { groupId, topics: [{ name, partitions: [{ partitionIndex: 0 }] }] });
@@ -109,7 +109,7 @@ test('requests for the wrong group type are rejected as in Apache Kafka', async 
       await witness.ask('DeleteGroups', { groupsNames: [groupId] });
     }
     await commit();
-    for (const memberEpoch of [0, 1, -1]) await beat(witness, { memberEpoch, subscribedTopicNames: [name] });
+    for (const memberEpoch of [0, 1, -1]) await sendHeartbeat(witness, { memberEpoch, subscribedTopicNames: [name] });
     await witness.ask('ShareGroupDescribe', { groupIds: [groupId] });
     await witness.ask('DescribeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
     await witness.ask('AlterShareGroupOffsets', { groupId, topics: [] });
@@ -166,7 +166,7 @@ test(`random share coordinator requests match Apache Kafka, MILLRACE_SEED=${firs
 });
 
 /** Members join and leave, topics change, and an administrator runs resets and deletions. */
-async function groupScenario(witness: ShareWitness, random: SeededRandom, memberCount: number): Promise<void> {
+async function groupScenario(witness: ShareRecorder, random: SeededRandom, memberCount: number): Promise<void> {
   const { groupId } = witness;
   witness.hidesAssignments = memberCount > 1;
   const names = ['a', 'b', 'c'].map((name) => `${groupId}-${name}`);
@@ -180,13 +180,13 @@ async function groupScenario(witness: ShareWitness, random: SeededRandom, member
     const epoch = epochs.get(memberId);
     const fields =
       epoch === undefined && !random.oneIn(8) ? { subscribedTopicNames: someNames() } : fieldsOf(epoch ?? 1);
-    const { errorCode, memberEpoch } = await beat(witness, { memberId, ...fields });
+    const { errorCode, memberEpoch } = await sendHeartbeat(witness, { memberId, ...fields });
     if (errorCode === 0 && memberEpoch > 0) epochs.set(memberId, memberEpoch);
     else if (errorCode === 0) epochs.delete(memberId);
   };
   const empty = async (): Promise<void> => {
     if (random.oneIn(4)) return;
-    for (const memberId of epochs.keys()) await beat(witness, { memberId, memberEpoch: -1 });
+    for (const memberId of epochs.keys()) await sendHeartbeat(witness, { memberId, memberEpoch: -1 });
     epochs.clear();
   };
   const partitions = (): number[] => [...new Set([random.below(2), random.below(4)])];

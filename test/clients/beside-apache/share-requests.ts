@@ -53,7 +53,7 @@ function prepare(t: TestContext, name: string, configs: Record<string, string> =
   return Promise.all(sides);
 }
 
-async function same<Response>(
+async function assertSameResponse<Response>(
   sides: readonly Side[],
   ask: (side: Side) => Promise<Response>,
   what: string,
@@ -88,13 +88,17 @@ test('invalid share requests are rejected as by Apache Kafka', async (t) => {
   ];
   for (const fields of ofRequests) {
     const all = { shareSessionEpoch: 1, ...fields };
-    await same(sides, async ({ members }) => summary(await members[1]!.fetch(all)), JSON.stringify(fields));
+    await assertSameResponse(
+      sides,
+      async ({ members }) => summary(await members[1]!.fetch(all)),
+      JSON.stringify(fields),
+    );
     const codes = async ({ members }: Side) => {
       // A session is known only to its connection's shard, so the unknown member always uses the same connection.
       const { errorCode, responses } = await members['memberId' in fields ? 1 : 2]!.acknowledge({}, all);
       return [errorCode, responses.map(({ partitions }) => partitions[0]!.errorCode)];
     };
-    await same(sides, codes, `acknowledging with ${JSON.stringify(fields)}`);
+    await assertSameResponse(sides, codes, `acknowledging with ${JSON.stringify(fields)}`);
   }
   const ofBatches: Batch[][] = [
     [[1, 0, accept]],
@@ -113,15 +117,15 @@ test('invalid share requests are rejected as by Apache Kafka', async (t) => {
   ];
   for (const batches of ofBatches) {
     const ask = async ({ members }: Side) => summary(await members[0]!.fetch({ maxRecords: 0 }, { 0: batches }));
-    await same(sides, ask, JSON.stringify(batches));
+    await assertSameResponse(sides, ask, JSON.stringify(batches));
   }
-  await same(
+  await assertSameResponse(
     sides,
     async ({ members }) => summary(await members[0]!.fetch({ maxRecords: 0 }, { 7: [[0, 0, accept]] })),
     '7',
   );
   const opening = { shareSessionEpoch: 0 };
-  await same(
+  await assertSameResponse(
     sides,
     async ({ members }) => summary(await members[0]!.fetch(opening, { 0: [[0, 0, accept]] })),
     'opening',
@@ -215,7 +219,10 @@ async function acknowledgeOnBoth(
   }
   if (batches.length === 0) return;
   steps.push(`${index} acknowledges ${JSON.stringify(batches)}`);
-  if ((await same(sides, ({ members }) => members[index]!.settle(...batches), steps.join('\n'))) !== 'NONE') return;
+  if (
+    (await assertSameResponse(sides, ({ members }) => members[index]!.settle(...batches), steps.join('\n'))) !== 'NONE'
+  )
+    return;
   const stays = (offset: number): boolean =>
     batches.every(
       ([first, last, ...types]) => offset < first || offset > last || (types[offset - first] ?? types[0]) === renew,

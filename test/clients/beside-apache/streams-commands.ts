@@ -32,7 +32,7 @@ function compare(bootstrap: string, lines: readonly string[]): Promise<void> {
   });
 }
 
-async function beat(client: Client, thread: StreamsThread, more = {}): Promise<void> {
+async function sendHeartbeat(client: Client, thread: StreamsThread, more = {}): Promise<void> {
   const coordinatorOf = { group: thread.identity.groupId! };
   const response = await client.call(
     apiKey.StreamsGroupHeartbeat,
@@ -61,7 +61,7 @@ async function application(client: Client, groupId: string): Promise<StreamsThre
     [3, 2].map((offset, partition) => ({ topic: 'clicks', partition, offset })),
   );
   await until(async () => {
-    await beat(client, thread);
+    await sendHeartbeat(client, thread);
     return thread.tasks.size === 4;
   });
   return thread;
@@ -112,10 +112,10 @@ test('kafka-streams-groups lists, describes, resets and deletes', async (t) => {
       reset('--all-input-topics --to-earliest --execute'),
     ];
     for (const line of whileRunning) {
-      for (const thread of threads) await beat(client, thread);
+      for (const thread of threads) await sendHeartbeat(client, thread);
       await compare(bootstrap, [line]);
     }
-    for (const thread of threads) await beat(client, thread, { memberEpoch: -1 });
+    for (const thread of threads) await sendHeartbeat(client, thread, { memberEpoch: -1 });
     await compare(bootstrap, [
       ...['', '--members', '--state'].map((view) => `--describe --group app@ ${view}`),
       '--describe --group none',
@@ -143,7 +143,7 @@ test('kafka-streams-groups prints the description of a topology', async (t) => {
   );
   await using client = await connect({ bootstrap });
   const topology = { subtopologies: [reading('0', ['in'])] };
-  await beat(client, new StreamsThread({ groupId: 'told', memberId: 'm' }, { topology, processId: 'p' }));
+  await sendHeartbeat(client, new StreamsThread({ groupId: 'told', memberId: 'm' }, { topology, processId: 'p' }));
   const source = { name: 'read', nodeType: 1, sourceTopics: ['z', 'in'], successors: ['write', 'count'] };
   const processor = { name: 'count', nodeType: 2, stores: ['s'], successors: ['write'] };
   const topologyDescription = {

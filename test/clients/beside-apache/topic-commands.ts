@@ -15,7 +15,7 @@ const home = makeTempDir('millrace-topic-commands-');
 /** Runs each command line against both brokers, adding `--bootstrap-server`. */
 async function compareOnBoth(lines: readonly Line[], comparison: Comparison = {}): Promise<void> {
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
-    await informed(bootstrap);
+    await untilMetadataPropagated(bootstrap);
     await compareCommands(nodes.tools, lines, { ...comparison, more: ['--bootstrap-server', bootstrap] });
   }
 }
@@ -23,7 +23,7 @@ async function compareOnBoth(lines: readonly Line[], comparison: Comparison = {}
 let marks = 0;
 
 /** Brokers apply metadata in order, so a broker that knows a new marker topic has all earlier changes. */
-async function informed(bootstrap: string): Promise<void> {
+async function untilMetadataPropagated(bootstrap: string): Promise<void> {
   await using client = await connect({ bootstrap });
   const name = `mark-${marks++}`;
   await client.admin.createTopic({ name });
@@ -42,7 +42,7 @@ function file(name: string, text: string): string {
 }
 
 /** Creates a topic whose partitions have two, one and zero records. */
-async function makeRecords(topic: string): Promise<void> {
+async function produceRecords(topic: string): Promise<void> {
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });
     await client.admin.createTopic({ name: topic, partitions: 3 });
@@ -55,7 +55,7 @@ async function makeRecords(topic: string): Promise<void> {
 
 test("kafka-delete-records matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
-  await makeRecords('to-delete');
+  await produceRecords('to-delete');
   const texts = {
     some: '{"partitions": [{"topic": "to-delete", "partition": 0, "offset": 1}], "version": 1}',
     all: '{"partitions": [{"topic": "to-delete", "partition": 1, "offset": -1}]}',
@@ -237,7 +237,7 @@ test('kafka-configs rejects invalid arguments', async (t) => {
 
 test("kafka-get-offsets matches Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
-  await makeRecords('to-look-up');
+  await produceRecords('to-look-up');
   await compareOnBoth([
     'kafka-get-offsets --topic to-look-.*',
     'kafka-get-offsets --topic to-look-up --partitions 0,2 --exclude-internal-topics',
@@ -259,7 +259,7 @@ test("kafka-get-offsets matches Apache Kafka's", async (t) => {
 
 test("kafka-log-dirs and kafka-broker-api-versions match Apache Kafka's", async (t) => {
   if (!requireApacheKafka(t)) return;
-  await makeRecords('to-measure');
+  await produceRecords('to-measure');
   const sortPartitions = (found: string): string =>
     found
       .split(/(?<=\}),(?=\{"partition":)/)

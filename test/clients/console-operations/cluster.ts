@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { connect } from '../../../client/client.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
-import { ClusterNode, freePlaces, startAll } from '../../support/nodes/cluster.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
+import { ClusterNode, freeNodePorts, startAll } from '../../support/nodes/cluster.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { tieringProperties } from '../../support/nodes/tiered-topic.ts';
@@ -17,7 +17,7 @@ export type User = 'admin' | 'reader' | 'limited' | 'operator';
 
 const home = makeTempDir('millrace-console-');
 export const backups = join(home, 'backups');
-const places = await freePlaces(3);
+const places = await freeNodePorts(3);
 const [httpPort, ...saslPorts] = await freePorts(4);
 const users = ['admin', 'reader', 'limited', 'operator'].map((name) => `user_${name}="secret"`).join(' ');
 
@@ -54,7 +54,7 @@ await startAll({ after }, nodes, []);
 
 export const bootstrap = `127.0.0.1:${places[0].port}`;
 export const client = await connect({ bootstrap });
-export const millrace = new MillraceHere(bootstrap);
+export const millrace = new InProcessCli(bootstrap);
 
 /** Behaves like nginx with `location /kafka/ { proxy_pass http://host:port/; }`. */
 const proxy = createServer((incoming, outgoing) => {

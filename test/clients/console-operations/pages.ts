@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import type { longTest } from '../../support/nodes/run-length.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { waitTimeoutMs } from '../../support/nodes/until.ts';
-import { picture, pictures, startBrowser } from '../browser.ts';
+import { pictures, saveScreenshot, startBrowser } from '../browser.ts';
 import { authorizationOf, root, type User } from './cluster.ts';
 
 let browser: Promise<Browser | null> | undefined;
@@ -34,10 +34,10 @@ export function inBrowser(
 }
 
 /** Takes a screenshot, and checks that the page does not scroll horizontally on a phone. */
-export async function look(page: Page, name: string): Promise<void> {
-  await picture(page, name);
+export async function checkPage(page: Page, name: string): Promise<void> {
+  await saveScreenshot(page, name);
   await page.setViewportSize({ width: 380, height: 800 });
   assert.ok((await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)) <= 380, `${name} is too wide`);
-  if (pictures !== undefined) await picture(page, `narrow-${name}`);
+  if (pictures !== undefined) await saveScreenshot(page, `narrow-${name}`);
   await page.setViewportSize({ width: 1280, height: 800 });
 }

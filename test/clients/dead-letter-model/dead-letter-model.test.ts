@@ -8,7 +8,7 @@ import { connect } from '../../../client/client.ts';
 import { smallGroups } from '../../support/apache/plain-node.ts';
 import { EmbeddedNode } from '../../support/nodes/embedded-node.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
-import { LetterTrial } from './trial.ts';
+import { DeadLetterTrial } from './trial.ts';
 
 const { MILLRACE_SEEDS: seeds, MILLRACE_MINUTES: minutes } = process.env;
 const [first, last = first] = seeds?.split('-').map(Number) ?? [1, minutes ? Infinity : byLength(3, 60)];
@@ -30,7 +30,7 @@ test('listing, replaying and purging dead letters matches the model', { timeout:
   let seed = first;
   for (; seed <= last && performance.now() < endMs; seed++) {
     await using producer = client.producer({ isIdempotent: false });
-    await new LetterTrial(client, producer, seed, counts).run();
+    await new DeadLetterTrial(client, producer, seed, counts).run();
   }
   assert.ok(seed > first, 'MILLRACE_SEEDS and MILLRACE_MINUTES allow at least one seed');
   t.diagnostic(

@@ -17,7 +17,7 @@ export interface Failure {
   readonly isForged: boolean;
 }
 
-export interface Letter {
+export interface ModelDeadLetter {
   readonly failure: Failure;
   readonly partition: number;
   readonly offset: number;
@@ -27,16 +27,16 @@ export interface Letter {
 }
 
 export interface Selection {
-  readonly only?: Letter | undefined;
+  readonly only?: ModelDeadLetter | undefined;
   readonly kind?: Kind | undefined;
   readonly again?: boolean | undefined;
 }
 
-export const placeOf = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>): string =>
+export const positionOf = ({ partition, offset }: Pick<ModelDeadLetter, 'partition' | 'offset'>): string =>
   `${partition}:${offset}`;
 
 /** Returns null if undecidable, which happens when the source record is gone and both dead letters are identical. */
-function isSameRecord(a: Letter, b: Letter): boolean | null {
+function isSameRecord(a: ModelDeadLetter, b: ModelDeadLetter): boolean | null {
   if (a === b) return true;
   const [first, second] = (a.writtenAt < b.writtenAt ? [a, b] : [b, a]).map(({ failure }) => failure);
   if (second.isStored) return first === second;
@@ -44,9 +44,9 @@ function isSameRecord(a: Letter, b: Letter): boolean | null {
   return looksAlike && first.kind !== 'bare' ? null : false;
 }
 
-export class LetterModel {
+export class DeadLetterModel {
   /** By partition, then by offset. */
-  letters: Letter[] = [];
+  letters: ModelDeadLetter[] = [];
   /** The kinds whose topic exists and, for a share group, has been read by it. */
   readonly confirmed = new Set<Kind>(['retry']);
   private clock = 0;
@@ -57,7 +57,7 @@ export class LetterModel {
   }
 
   /** When the letter or a duplicate was last replayed. */
-  replayedAt(letter: Letter): number | null {
+  replayedAt(letter: ModelDeadLetter): number | null {
     const times = this.letters.flatMap((sent) => {
       const at = sent.replayedAt;
       return at !== null && (isSameRecord(sent, letter) ?? letter.writtenAt < at) ? at : [];
@@ -65,26 +65,32 @@ export class LetterModel {
     return times.length === 0 ? null : Math.max(...times);
   }
 
-  isReplayed(letter: Letter): boolean {
+  isReplayed(letter: ModelDeadLetter): boolean {
     return this.replayedAt(letter) !== null;
   }
 
-  isRefused({ failure }: Letter): boolean {
+  isRefused({ failure }: ModelDeadLetter): boolean {
     return failure.isForged || !this.confirmed.has(failure.kind);
   }
 
-  list(kind?: Kind): Letter[] {
+  list(kind?: Kind): ModelDeadLetter[] {
     const own = this.letters.filter(({ failure }) => kind === undefined || failure.kind === kind);
-    const hides = (a: Letter, b: Letter) => isSameRecord(a, b) !== false && this.isReplayed(a) === this.isReplayed(b);
+    const hides = (a: ModelDeadLetter, b: ModelDeadLetter) =>
+      isSameRecord(a, b) !== false && this.isReplayed(a) === this.isReplayed(b);
     return own.filter((letter, index) => !own.slice(0, index).some((earlier) => hides(earlier, letter)));
   }
 
   replay({ only, kind, again = false }: Selection) {
-    const outcome = { sent: [] as Letter[], alreadyReplayed: 0, gone: [] as string[], skipped: [] as string[] };
+    const outcome = {
+      sent: [] as ModelDeadLetter[],
+      alreadyReplayed: 0,
+      gone: [] as string[],
+      skipped: [] as string[],
+    };
     for (const letter of only === undefined ? this.list(kind) : [only]) {
       if (this.isReplayed(letter) && !again) outcome.alreadyReplayed += 1;
-      else if (letter.failure.kind === 'bare' && !letter.failure.isStored) outcome.gone.push(placeOf(letter));
-      else if (this.isRefused(letter)) outcome.skipped.push(placeOf(letter));
+      else if (letter.failure.kind === 'bare' && !letter.failure.isStored) outcome.gone.push(positionOf(letter));
+      else if (this.isRefused(letter)) outcome.skipped.push(positionOf(letter));
       else outcome.sent.push(letter);
     }
     for (const letter of outcome.sent) letter.replayedAt = ++this.clock;

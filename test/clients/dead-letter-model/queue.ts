@@ -4,7 +4,7 @@ import { alterConfigs } from '../../../client/alter-configs.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourceType } from '../../../client/describe-configs.ts';
 import type { Producer } from '../../../client/producer.ts';
-import type { ReadRecord } from '../../../client/read-records.ts';
+import type { ConsumerRecord } from '../../../client/read-records.ts';
 import { readStored } from '../../../client/read-stored.ts';
 import { retryOf } from '../../../client/retries.ts';
 import { eventually, until, waitTimeoutMs } from '../../support/nodes/until.ts';
@@ -141,12 +141,12 @@ export class TrialQueue {
     }
   }
 
-  private retry(record: ReadRecord) {
+  private retry(record: ConsumerRecord) {
     const retry = retryOf(record, { topic: this.name, group: this.name, error: 'failed' });
     return this.producer.send({ ...retry, partition: record.partition });
   }
 
-  private take({ value, headers }: Pick<ReadRecord, 'value' | 'headers'>): void {
+  private take({ value, headers }: Pick<ConsumerRecord, 'value' | 'headers'>): void {
     const text = textOf(value);
     assert.ok(this.unread.includes(text), `${this.name} is not due to deliver "${text}"`);
     const traces = headers.filter(({ key }) => key === 'trace').map((header) => textOf(header.value));
@@ -154,14 +154,14 @@ export class TrialQueue {
     this.read.push(...this.unread.splice(this.unread.indexOf(text), 1));
   }
 
-  private failureOf({ value, partition }: Pick<ReadRecord, 'value' | 'partition'>, offset: number): Failure {
+  private failureOf({ value, partition }: Pick<ConsumerRecord, 'value' | 'partition'>, offset: number): Failure {
     const place = `${partition}:${offset}`;
     const failure = { kind: this.kind, value: textOf(value), place, isStored: true, isForged: false };
     this.failures.push(failure);
     return failure;
   }
 
-  private async stored(from: readonly number[]): Promise<ReadRecord[]> {
+  private async stored(from: readonly number[]): Promise<ConsumerRecord[]> {
     const read = (partition: number) => readStored(this.client, { topic: this.name, partition }, from[partition]);
     return (await Promise.all(partitions.map((partition) => Array.fromAsync(read(partition))))).flat();
   }

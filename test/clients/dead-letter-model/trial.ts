@@ -8,13 +8,13 @@ import { readStored } from '../../../client/read-stored.ts';
 import { setShareGroupOffsets } from '../../../client/share-groups.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { pick, pickWeighted, SeededRandom } from '../../support/samples/seeded-random.ts';
-import { type Failure, type Kind, kinds, LetterModel, placeOf, type Selection } from './model.ts';
+import { DeadLetterModel, type Failure, type Kind, kinds, positionOf, type Selection } from './model.ts';
 import { partitions, TrialQueue } from './queue.ts';
 
 const stepCount = 30;
 const weights = { work: 8, recreate: 4, remove: 1, expire: 1, duplicate: 3, forge: 1, replay: 6, race: 1, purge: 3 };
 
-export class LetterTrial {
+export class DeadLetterTrial {
   /** How often each step and each outcome occurred. */
   private readonly counts: Map<string, number>;
   private readonly client: Client;
@@ -22,7 +22,7 @@ export class LetterTrial {
   private readonly random: SeededRandom;
   private readonly topic: string;
   private readonly queues: readonly TrialQueue[];
-  private readonly model = new LetterModel();
+  private readonly model = new DeadLetterModel();
   private readonly ends = [0, 0];
 
   constructor(client: Client, producer: Producer, seed: number, counts: Map<string, number>) {
@@ -60,8 +60,8 @@ export class LetterTrial {
     const { model } = this;
     const { letters } = await listDeadLetters(this.client, this.topic);
     assert.deepEqual(
-      letters.map((letter) => [placeOf(letter), letter.replayedMs !== null, letter.refusal !== null]),
-      model.list().map((letter) => [placeOf(letter), model.isReplayed(letter), model.isRefused(letter)]),
+      letters.map((letter) => [positionOf(letter), letter.replayedMs !== null, letter.refusal !== null]),
+      model.list().map((letter) => [positionOf(letter), model.isReplayed(letter), model.isRefused(letter)]),
     );
     await Promise.all(this.queues.map((queue) => queue.check()));
   }
@@ -139,7 +139,10 @@ export class LetterTrial {
     const expected = this.expectReplay({ only, kind, again });
     const options = { only: only && [only], group: kind && queue.name, again };
     const { replayed, alreadyReplayed, gone, skipped } = await replayDeadLetters(this.client, this.topic, options);
-    assert.deepEqual({ replayed, alreadyReplayed, gone: gone.map(placeOf), skipped: skipped.map(placeOf) }, expected);
+    assert.deepEqual(
+      { replayed, alreadyReplayed, gone: gone.map(positionOf), skipped: skipped.map(positionOf) },
+      expected,
+    );
   }
 
   /** Either of two replays may stop the other, so a third one completes their work. */
@@ -156,7 +159,7 @@ export class LetterTrial {
       assert.match(String(result.reason), /PRODUCER_FENCED|INVALID_PRODUCER_EPOCH/);
       this.count('replays stopped by another');
     }
-    assert.deepEqual((await replay()).skipped.map(placeOf), expected.skipped);
+    assert.deepEqual((await replay()).skipped.map(positionOf), expected.skipped);
   }
 
   private expectReplay(selection: Selection) {

@@ -12,7 +12,7 @@ import { resourceType } from '../../../client/describe-configs.ts';
 import { shareGroupOffsets } from '../../../client/share-groups.ts';
 import { startCluster } from '../../../embed/index.ts';
 import { openQueue } from '../../../embed/queue.ts';
-import { dieWithUs } from '../../support/nodes/run-command.ts';
+import { killOnExit } from '../../support/nodes/run-command.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
@@ -35,7 +35,7 @@ async function startWorker(brokers: string, file: string, timeoutMs = Number.POS
       execArgv: [],
     },
   );
-  dieWithUs(child);
+  killOnExit(child);
   const exited = once(child, 'exit');
   await once(child, 'message');
   return {

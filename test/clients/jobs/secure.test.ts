@@ -11,11 +11,11 @@ import { smallGroups } from '../../support/apache/plain-node.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { jaas, saslClient } from '../../support/nodes/sasl-properties.ts';
-import { TrialCertificates } from '../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../support/nodes/test-certificates.ts';
 import { until } from '../../support/nodes/until.ts';
 
 test('a worker needs only Read, and warns that it cannot check the configs of its group', async (t) => {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const [port, controllerPort, securePort] = await freePorts(3);
   const brokers = `localhost:${securePort}`;
   const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort},SECURE://${brokers}`;

@@ -63,7 +63,7 @@ function commit({ client }: Site, group: string, topic: string, offset: number):
   return commitOffsets(client, group, [{ topic, partition: 0, offset, leaderEpoch: 0, metadata: 'note' }]);
 }
 
-function becomes<T>(read: () => Promise<T>, expected: T): Promise<void> {
+function untilEqual<T>(read: () => Promise<T>, expected: T): Promise<void> {
   return until(async () => isDeepStrictEqual(await read(), expected), `${read} returns ${JSON.stringify(expected)}`);
 }
 
@@ -142,8 +142,8 @@ test('topics get the IDs, partitions and retention of the source, and follow its
   await alterConfigs(east.client, topicConfigs('orders'), { set, remove: ['compression.type'] });
   const more = { topics: [{ name: 'orders', count: 5, assignments: null }], timeoutMs: 30_000 };
   await east.client.call(apiKey.CreatePartitions, more);
-  await becomes(() => west.configs('topic', 'orders'), { ...copied, 'retention.ms': '-1', 'flush.ms': '5' });
-  await becomes(async () => (await west.client.admin.topic('orders')).partitions.length, 5);
+  await untilEqual(() => west.configs('topic', 'orders'), { ...copied, 'retention.ms': '-1', 'flush.ms': '5' });
+  await untilEqual(async () => (await west.client.admin.topic('orders')).partitions.length, 5);
 });
 
 test("the source's password is in no config, status, log or debug bundle", async (t) => {
@@ -171,12 +171,12 @@ test("offsets are synced within the log's range, except for groups that are acti
   await commit(east, 'ahead', 'orders', 12);
   await commit(east, 'private', 'orders', 1);
   await withRetries(() => setShareGroupOffsets(east.client, 'workers', [{ topic: 'orders', partition: 0, offset: 6 }]));
-  await becomes(() => offsetsOf(west, 'workers'), ['orders-0@6']);
-  await becomes(() => offsetsOf(west, 'ahead'), ['orders-0@10']);
+  await untilEqual(() => offsetsOf(west, 'workers'), ['orders-0@6']);
+  await untilEqual(() => offsetsOf(west, 'ahead'), ['orders-0@10']);
   const billing = { topic: 'orders', partition: 0, offset: 4, leaderEpoch: null, metadata: 'note' };
-  await becomes(() => groupOffsets(west.client, 'billing'), [billing]);
+  await untilEqual(() => groupOffsets(west.client, 'billing'), [billing]);
   await writeRecords(east.client, 'orders', 5);
-  await becomes(() => offsetsOf(west, 'ahead'), ['orders-0@12']);
+  await untilEqual(() => offsetsOf(west, 'ahead'), ['orders-0@12']);
 
   assert.equal(await deleteGroup(west.client, 'ahead'), null);
   const member = await ConsumerMember.join(west.client, { group: 'billing', memberId: 'here', topics: ['orders'] });
@@ -192,9 +192,9 @@ test('group configs are synced, even before the group exists', async () => {
   const group = { type: resourceType.group, name: 'future' };
   const reset = { 'share.auto.offset.reset': 'earliest' };
   await alterConfigs(east.client, group, { set: new Map(Object.entries(reset)) });
-  await becomes(() => west.configs('group', 'future'), reset);
+  await untilEqual(() => west.configs('group', 'future'), reset);
   await alterConfigs(east.client, group, { remove: Object.keys(reset) });
-  await becomes(() => west.configs('group', 'future'), {});
+  await untilEqual(() => west.configs('group', 'future'), {});
 });
 
 test('ACLs of mirrored resources are copied, and revoked again', async () => {
@@ -205,7 +205,7 @@ test('ACLs of mirrored resources are copied, and revoked again', async () => {
   await until(() => hasAcl(west, narrowed));
   assert.equal(await hasAcl(west, revoked), false);
   await deleteAcls(east.client, [acl(revoked)]);
-  await becomes(
+  await untilEqual(
     () => Promise.all([narrowed, kept, ...unrelated].map((each) => hasAcl(west, each))),
     [false, true, false, false],
   );
@@ -229,7 +229,7 @@ test('schemas keep their IDs, versions and settings, and a conflicting ID is rep
     const all = (await registry(gateway, '/schemas?deleted=true&subjectPrefix=:*:')) as object[];
     return [all.map((each) => ({ ...each, ts: 0 })), await registry(gateway, '/config/orders-value')];
   };
-  await becomes(() => content(westGateway), await content(eastGateway));
+  await untilEqual(() => content(westGateway), await content(eastGateway));
   assert.equal((await west.synced('move', 'schemas')).count, 4);
   assert.match((await west.synced('move', 'topics')).skipped.join(), /_schemas is not mirrored/);
 
@@ -251,7 +251,7 @@ test('a conflict is fatal for a promotion, which then fences nothing', async () 
 test('a recreated topic keeps its configs and offsets and is fatal, while a deleted one must be waived', async () => {
   await writeRecords(east.client, 'order-notes', 3);
   await commit(east, 'readers', 'order-notes', 2);
-  await becomes(() => offsetsOf(west, 'readers'), ['order-notes-0@2']);
+  await untilEqual(() => offsetsOf(west, 'readers'), ['order-notes-0@2']);
   await east.client.admin.deleteTopic('order-notes');
   await east.client.admin.createTopic({ name: 'order-notes', partitions: 2, configs: { 'retention.ms': '1' } });
   await commit(east, 'readers', 'order-notes', 0);

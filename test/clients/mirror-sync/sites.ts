@@ -10,18 +10,18 @@ import { alterCredentials } from '../../../client/scram-credentials.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import type { SyncReport, SyncTask } from '../../../engine/protocol/mirror-report.ts';
 import { scramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Millrace, propertiesText } from '../../support/nodes/millrace.ts';
 import { jaas } from '../../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../support/nodes/test-certificates.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import { acl } from '../../support/samples/acl-text.ts';
 
 export const password = 'correct-horse-battery';
 const mechanism = 'SCRAM-SHA-512';
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 
 const singleReplicas = {
   'offsets.topic.replication.factor': '1',
@@ -63,14 +63,14 @@ export async function writeRecords(client: Client, topic: string, count: number)
 export class Site implements AsyncDisposable {
   readonly node: Millrace;
   readonly client: Client;
-  readonly millrace: MillraceHere;
+  readonly millrace: InProcessCli;
   /** The flags that another site uses to mirror this one. */
   readonly asSource: string;
 
   private constructor(node: Millrace, client: Client, asSource: string) {
     this.node = node;
     this.client = client;
-    this.millrace = new MillraceHere(node.bootstrap);
+    this.millrace = new InProcessCli(node.bootstrap);
     this.asSource = asSource;
   }
 

@@ -6,7 +6,7 @@ import { connect } from '../../../client/client.ts';
 import { commitOffsets, groupOffsets } from '../../../client/groups.ts';
 import { type Cluster, startBroker, startCluster } from '../../../embed/index.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Millrace } from '../../support/nodes/millrace.ts';
@@ -40,7 +40,7 @@ async function advance(topic: string, offset: number): Promise<void> {
 
 /** The mirror is named after its topic. */
 async function mirrorTo(t: TestContext, address: string, topic: string, replicas: number) {
-  const [local, millrace] = [await connect({ bootstrap: address }), new MillraceHere(address)];
+  const [local, millrace] = [await connect({ bootstrap: address }), new InProcessCli(address)];
   t.after(() => local.close());
   const untilOffsets = (offset: number) =>
     until(async () => (await groupOffsets(local, topic)).filter((each) => each.offset === offset).length === 3);

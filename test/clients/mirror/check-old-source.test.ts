@@ -8,13 +8,13 @@ import { startBroker } from '../../../embed/index.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../support/apache/zookeeper-kafka.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 import { longTest } from '../../support/nodes/run-length.ts';
 
 const target = await startBroker();
 after(() => target.stop());
-const millrace = new MillraceHere(target.address);
+const millrace = new InProcessCli(target.address);
 const leaderAndIsr = 4;
 
 function oldBroker(fetchVersion: number): Promise<ScriptedBroker> {
@@ -68,7 +68,7 @@ test('an older source is refused, and so is a cluster without mirroring as the d
     await millrace.run(`mirror create old --from ${old.bootstrap} --topics .*`, 1),
     /older than Kafka 2\.1, or like Azure Event Hubs/,
   );
-  const printed = await new MillraceHere(old.bootstrap).run(
+  const printed = await new InProcessCli(old.bootstrap).run(
     `mirror create new --from ${target.address} --topics .*`,
     1,
   );

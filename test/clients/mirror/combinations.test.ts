@@ -12,7 +12,7 @@ import { openQueue, UnrecoverableError } from '../../../embed/queue.ts';
 import { readMirrorStatus, skippedIn } from '../../../operations/mirror/status.ts';
 import { findHanging } from '../../../operations/transactions/find-hanging.ts';
 import { ConsumerMember } from '../../support/clients/consumer-members.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
@@ -33,7 +33,7 @@ const [east, west] = await Promise.all([
   startBroker({ logLevel: 'error' }),
 ]);
 const [source, local] = await Promise.all([east, west].map(({ address }) => connect({ bootstrap: address })));
-const [atEast, atWest] = [east, west].map(({ address }) => new MillraceHere(address));
+const [atEast, atWest] = [east, west].map(({ address }) => new InProcessCli(address));
 after(() => Promise.all([source.close(), local.close(), east.stop(), west.stop()]));
 
 const from = `--from ${east.address}`;
@@ -50,7 +50,7 @@ const untilSkipped = (mirror: string, pattern: RegExp) =>
     `${pattern} is skipped`,
   );
 
-async function filled(topic: string, configs = {}): Promise<void> {
+async function createWithRecords(topic: string, configs = {}): Promise<void> {
   await east.createTopics({ [topic]: { partitions: 1, configs } });
   await east.produce(topic, ['a', 'b', 'c']);
 }
@@ -67,7 +67,7 @@ async function post(url: string, body: object, type = 'application/json'): Promi
 }
 
 test('the first offsets do not wait for the refresh interval', async () => {
-  await filled('first');
+  await createWithRecords('first');
   await commit('early', 'first', 2);
   await atWest.run(`mirror create first ${from} --topics first --refresh-interval 1h`);
   await until(async () => (await groupOffsets(local, 'early'))[0]?.offset === 2);
@@ -105,7 +105,7 @@ test('check warns about tiering, dead-letter topics and validation, and reads th
 });
 
 test('a fence is refused if it would be the first ACL of a topic', async () => {
-  await filled('fenced');
+  await createWithRecords('fenced');
   await atWest.run(`mirror create fenced ${often} --topics fenced`);
   assert.match(await promote('fenced', '--fence', 1), /no ACLs for fenced. With allow.everyone.if.no.acl.found/);
   assert.deepEqual(await describeAcls(source), []);
@@ -117,7 +117,7 @@ test('a fence is refused if it would be the first ACL of a topic', async () => {
 });
 
 test('a group that is active at the destination keeps its configs, and a promotion reports what it skipped', async () => {
-  await filled('shared');
+  await createWithRecords('shared');
   await commit('namesake', 'shared', 1);
   await atEast.run('config group namesake --set consumer.session.timeout.ms=50000');
   const member = await ConsumerMember.join(local, { group: 'namesake', memberId: 'here', topics: ['shared'] });
@@ -188,7 +188,7 @@ test('a promotion refuses to redeliver finished jobs behind an unfinished one, a
 });
 
 test('stored client properties must be given again for a new address', async () => {
-  await filled('moved');
+  await createWithRecords('moved');
   const [file, declared] = [join(home, 'moved.properties'), join(home, 'moved.yaml')];
   writeFileSync(file, 'client.id=hidden');
   await atWest.run(`mirror create moved ${from} --topics moved --source-config ${file}`);
@@ -220,7 +220,7 @@ longTest('delayed jobs and pending retries come due after a promotion', async ()
 });
 
 longTest('dead letters of a local queue and retry topic wait until their topic is promoted', async () => {
-  await filled('dlq.held', { 'errors.deadletterqueue.group.enable': true });
+  await createWithRecords('dlq.held', { 'errors.deadletterqueue.group.enable': true });
   await atWest.run(`mirror create held ${often} --topics dlq.held`);
   const retries = { 'millrace.retry.pauses.ms': 1, 'errors.deadletterqueue.topic.name': 'dlq.held' };
   await west.createTopics({ held: { partitions: 1 }, 'held.retry': { partitions: 1, configs: retries } });
@@ -245,7 +245,7 @@ longTest('validation, the registry and the REST proxy work before and after a pr
   assert.match(await produce(theirs), /^200 .*"offset":0/);
   for (const flags of [`--topics valid --schemas ${theirs}`, '--topics valid,_schemas']) {
     await using site = await startBroker({ logLevel: 'error' });
-    const millrace = new MillraceHere(site.address);
+    const millrace = new InProcessCli(site.address);
     await millrace.run(`mirror create valid ${often} ${flags}`);
     await using gateway = await startGatewayBeside(site.address, new MemoryLogger());
     const ours = `http://127.0.0.1:${gateway.ports[0]}`;
@@ -273,7 +273,7 @@ longTest(
     await openTransaction(source, 'saved', 'saved');
     const [file, place] = [join(home, 'saved.properties'), tempDirFor(t)];
     writeFileSync(file, 'client.id=hidden-value');
-    const [millrace, atRestored] = [site, restored].map(({ address }) => new MillraceHere(address));
+    const [millrace, atRestored] = [site, restored].map(({ address }) => new InProcessCli(address));
     await millrace.run(`mirror create saved ${often} --topics saved --source-config ${file}`);
     await untilMirrored(source, client, 'saved');
     await until(async () => (await groupOffsets(client, 'savers'))[0]?.offset === 1);
@@ -300,8 +300,8 @@ longTest(
 longTest('a chain of mirrors copies records and offsets, even after the middle cluster is promoted', async () => {
   await using north = await startBroker({ logLevel: 'error' });
   await using client = await connect({ bootstrap: north.address });
-  const atNorth = new MillraceHere(north.address);
-  await filled('chain');
+  const atNorth = new InProcessCli(north.address);
+  await createWithRecords('chain');
   await commit('links', 'chain', 2);
   await atWest.run(`mirror create chain ${often} --topics chain`);
   await atNorth.run(`mirror create chain --from ${west.address} --topics chain --refresh-interval 100ms`);
@@ -316,7 +316,7 @@ longTest('a chain of mirrors copies records and offsets, even after the middle c
 
 longTest('overlapping mirrors of one source share its topics, and those of two sources conflict', async () => {
   await using north = await startBroker({ topics: ['lap-both'], logLevel: 'error' });
-  for (const topic of ['lap-both', 'lap-one', 'lap-two']) await filled(topic);
+  for (const topic of ['lap-both', 'lap-one', 'lap-two']) await createWithRecords(topic);
   const names = ['one', 'two'];
   await Promise.all(names.map((name) => atWest.run(`mirror create ${name} ${often} --topics lap-both,lap-${name}`)));
   await atWest.run(`mirror create north --from ${north.address} --topics lap-both`, 1);
@@ -331,7 +331,7 @@ longTest('overlapping mirrors of one source share its topics, and those of two s
 longTest('a concurrent promotion and failover both succeed', async () => {
   for (let round = 0; round < 5; round++) {
     const name = `race${round}`;
-    await filled(name);
+    await createWithRecords(name);
     await atWest.run(`mirror create ${name} ${often} --topics ${name}`);
     await untilMirrored(source, local, name);
     await Promise.all([promote(name), atWest.run(`mirror failover ${name} --yes`)]);

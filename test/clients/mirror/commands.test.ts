@@ -14,7 +14,7 @@ import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../e
 import { setMirrorState } from '../../../operations/mirror/definitions.ts';
 import { type MirrorStatus, readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
@@ -27,7 +27,7 @@ after(async () => {
   await Promise.all([theirs.close(), own.close()]);
   await Promise.all([source.stop(), target.stop()]);
 });
-const millrace = new MillraceHere(target.nodes[0]!.address);
+const millrace = new InProcessCli(target.nodes[0]!.address);
 const home = makeTempDir('millrace-mirror-');
 
 /** Mirrors a single topic of the same name, with three partitions and three records in partition 0. */
@@ -212,7 +212,7 @@ test('a cutover does not start if the user is not authorized to finish it', asyn
   };
   await using secured = await startBroker({ properties, logLevel: 'error' });
   await using client = await connect({ bootstrap: secured.address });
-  const limited = new MillraceHere(secured.address);
+  const limited = new InProcessCli(secured.address);
   await source.createTopics(['rights']);
   await limited.run(`mirror create rights --from ${source.address} --topics rights`);
   const untilDenied = (isDenied: boolean) =>

@@ -14,7 +14,7 @@ import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../e
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
-import { ClusterNode, freePlaces, startAll } from '../../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, startAll } from '../../support/nodes/cluster.ts';
 import { propertiesText } from '../../support/nodes/millrace.ts';
 import { jaas, ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
@@ -73,7 +73,7 @@ async function write(client: Client, values: readonly string[]): Promise<void> {
 }
 
 test('the commands in docs/migrate.md work', async (t) => {
-  const [place] = await freePlaces(1);
+  const [place] = await freeNodePorts(1);
   const users = { username: 'admin', password: 'admin-secret', user_admin: 'admin-secret' };
   const logins = jaas('PLAIN', { ...users, user_mirror: 'mirror-secret', user_shop: 'shop-secret' });
   const security = { ...saslNode(), ...authorizer, 'listener.name.plaintext.plain.sasl.jaas.config': logins };

@@ -11,7 +11,7 @@ import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { storedBatches, untilFailed, untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
@@ -39,7 +39,7 @@ const [east, west] = await Promise.all([
   }),
 ]);
 const [source, local] = await Promise.all([east, west].map(({ address }) => connect({ bootstrap: address })));
-const millrace = new MillraceHere(west.address);
+const millrace = new InProcessCli(west.address);
 after(() => Promise.all([source.close(), local.close(), east.stop(), west.stop()]));
 
 /** The mirror is named after its topic. */
@@ -96,7 +96,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await west.createTopics({ upstream: { partitions: 2 } });
     await west.produce('upstream', [{ partition: 0, value: 'a' }]);
     const from = `--from ${west.address} --refresh-interval 200ms`;
-    await new MillraceHere(east.address).run(`mirror create up ${from} --topics upstream`);
+    await new InProcessCli(east.address).run(`mirror create up ${from} --topics upstream`);
     const reaches = (metric: string, labels: Record<string, string>, holds: (value: number) => boolean) =>
       eventually(
         async () =>
@@ -237,7 +237,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await source.admin.createTopic({ name: 'old', partitions: 1, configs: { ...tieredAtOnce, 'retention.ms': '-1' } });
     const topic = new TieredTopic(source, 'old', tier);
     await topic.write(50);
-    await topic.leftDisk();
+    await topic.untilOnlyRemote();
     await mirror('old');
     await mirrored('old');
     await untilEnd('old', 50);
@@ -311,7 +311,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     const { leader } = (await local.admin.topic('table')).partitions[0];
     assert.equal((await storedBatches(local, { topic: 'table', partition: 0 }, leader))?.size, 1);
     // The next leader could not detect the failure by itself, because tombstones are now retained.
-    await new MillraceHere(east.address).run('config topic table --set delete.retention.ms=8640000000');
+    await new InProcessCli(east.address).run('config topic table --set delete.retention.ms=8640000000');
     await until(async () => (await millrace.run('config topic table')).includes('8640000000'));
     await until(async () => (await west.read(mirrorStateTopic)).some(({ value }) => value?.includes('"compacted"')));
     await west.faults.moveLeader('table', 0);

@@ -3,10 +3,10 @@ import { type Client, connect } from '../../../client/client.ts';
 import { commitOffsets, groupOffsets } from '../../../client/groups.ts';
 import { withRetries } from '../../../client/with-retries.ts';
 import { type Cluster, type ClusterOptions, startCluster } from '../../../embed/index.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { until } from '../../support/nodes/until.ts';
 
-export class OperatedSite extends MillraceHere implements AsyncDisposable {
+export class OperatedSite extends InProcessCli implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly client: Client;
   /** The flags that another site uses to mirror this one. */

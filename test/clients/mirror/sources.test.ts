@@ -9,7 +9,7 @@ import { readPropertiesFile } from '../../../cli/kit/properties-file.ts';
 import { connect } from '../../../client/client.ts';
 import { startBroker } from '../../../embed/index.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Kdc, kerberosClient, requireKdc } from '../../support/nodes/kdc.ts';
 import { Millrace, propertiesText } from '../../support/nodes/millrace.ts';
@@ -17,7 +17,7 @@ import { startOauthProvider } from '../../support/nodes/oauth-provider.ts';
 import { longTest } from '../../support/nodes/run-length.ts';
 import { jaas, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../support/nodes/test-certificates.ts';
 
 type Properties = Readonly<Record<string, string>>;
 
@@ -40,7 +40,7 @@ async function migrate(
   writeFileSync(file, ofClient);
   await using _source = await new Millrace({ properties }, [port, controllerPort], tempDirFor(t)).serving();
   await using target = await startBroker({ logLevel: 'error' });
-  const ours = new MillraceHere(target.address);
+  const ours = new InProcessCli(target.address);
   {
     await using client = await connect({ ...clientSettings(readPropertiesFile(file)), bootstrap: `localhost:${port}` });
     await client.admin.createTopic({ name: 'orders', partitions: 1 });
@@ -88,7 +88,7 @@ longTest('brokers get Kerberos tickets with a keytab', async (t) => {
 
 longTest('brokers need neither the PKCS12 keystore nor the JKS truststore as a file', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const [keystore, truststore] = ['client.p12', 'trusted.jks'].map((name) => join(certificates.directory, name));
   const run = (program: string, line: string) => execFileSync(program, line.split(' '), { stdio: 'pipe' });
   run('openssl', `pkcs12 -export -in ${certificates.keyStore('mirror')} -out ${keystore} -passout pass:key-secret`);

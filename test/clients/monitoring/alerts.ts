@@ -54,7 +54,7 @@ async function phase(conditions: Readonly<Record<number, (page: Scrape) => boole
 
 const offline = 'kafka_controller_kafkacontroller_offlinepartitionscount';
 const unclean = 'kafka_controller_controllerstats_uncleanleaderelections_total';
-const isWell = (page: Scrape): boolean =>
+const isHealthy = (page: Scrape): boolean =>
   page.value('kafka_server_raft_metrics_current_leader')! > 0 &&
   [
     offline,
@@ -64,7 +64,7 @@ const isWell = (page: Scrape): boolean =>
     'millrace_lag_offsets_unknown',
   ].every((name) => page.sum(name) === 0);
 const isCaughtUp = (page: Scrape): boolean =>
-  isWell(page) && page.samples.every(({ name, value }) => !name.endsWith('max_lag_seconds') || value === 0);
+  isHealthy(page) && page.samples.every(({ name, value }) => !name.endsWith('max_lag_seconds') || value === 0);
 const onAll = (isSo: (page: Scrape) => boolean) => ({ 1: isSo, 2: isSo, 3: isSo });
 
 /** Scrapes until each condition holds on at least one running node. */
@@ -221,7 +221,7 @@ async function shardDies(t: TestContext): Promise<[Scrape, Scrape]> {
   const pageWith = (deaths: number) =>
     eventually(async () => {
       const page = await scrape(port);
-      return isWell(page) && page.sum('millrace_shard_restarts_total') === deaths && page;
+      return isHealthy(page) && page.sum('millrace_shard_restarts_total') === deaths && page;
     });
   const before = await pageWith(0);
   await node.inflict({ shard: 0, kind: 'throw' });

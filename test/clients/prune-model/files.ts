@@ -5,17 +5,17 @@
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 
 /** A cluster resource. A credential is named `NAME MECHANISM`, and a quota `TYPE NAME`. */
-export interface Thing {
+export interface Resource {
   readonly kind: 'topic' | 'user' | 'acl' | 'quota' | 'subject';
   /** For an ACL, this is its principal. The ACL allows reading the topic `foreign`, which no file declares. */
   readonly name: string;
 }
 
-export interface DrawnFile {
+export interface RandomFile {
   readonly format: string;
   readonly documents: readonly object[];
   /** Whether the format's original tool would keep the resource. */
-  keeps(thing: Thing): boolean;
+  keeps(thing: Resource): boolean;
 }
 
 const applications = ['count', 'totals', 'tot'];
@@ -38,7 +38,7 @@ export const protectedUsers = ['admin', 'root', 'broker'];
 export const users = ['ann', 'bob', 'ksql', ...protectedUsers];
 export const subjects = ['orders-value', 'mill.shop.orders-value'];
 
-export function some<T>(random: SeededRandom, from: readonly T[]): T[] {
+export function randomSubset<T>(random: SeededRandom, from: readonly T[]): T[] {
   return from.filter(() => random.oneIn(2));
 }
 
@@ -54,15 +54,21 @@ function hasPrefix(name: string, prefixes: readonly string[]): boolean {
 function declaredTopics(random: SeededRandom): Map<string, object> {
   const retentions = [{}, { 'retention.ms': 1000 }, { 'retention.bytes': 1 }, { 'cleanup.policy': 'compact,delete' }];
   return new Map(
-    [...some(random, plainTopics), ...some(random, serverTopics)].map((name) => [name, pick(random, retentions)]),
+    [...randomSubset(random, plainTopics), ...randomSubset(random, serverTopics)].map((name) => [
+      name,
+      pick(random, retentions),
+    ]),
   );
 }
 
 /** kafka-gitops manages topics and ACLs. It keeps its blacklist and the prefixes of Streams applications. */
-function gitops(random: SeededRandom): DrawnFile {
+function gitops(random: SeededRandom): RandomFile {
   const declared = declaredTopics(random);
-  const prefixed = some(random, ['ord', '_', 'mill.']);
-  const streams = some(random, applications).map((name) => ({ name, id: pick(random, [name, ...applications]) }));
+  const prefixed = randomSubset(random, ['ord', '_', 'mill.']);
+  const streams = randomSubset(random, applications).map((name) => ({
+    name,
+    id: pick(random, [name, ...applications]),
+  }));
   const services: Record<string, object> = {
     reader: { type: 'application', principal: 'User:ann', consumes: ['bills'] },
   };
@@ -88,10 +94,10 @@ function gitops(random: SeededRandom): DrawnFile {
 }
 
 /** JulieOps keeps `_` and the prefixes of Streams applications. It deletes no subject, and only quotas of users. */
-function julie(random: SeededRandom): DrawnFile {
+function julie(random: SeededRandom): RandomFile {
   const special = declaredTopics(random);
   special.delete('mill.shop.orders');
-  const ids = some(random, [...applications, undefined]);
+  const ids = randomSubset(random, [...applications, undefined]);
   const [hasTopic, hasConnect, hasKsql, hasQuota] = Array.from({ length: 4 }, () => random.oneIn(2));
   const project = {
     name: 'shop',
@@ -120,14 +126,14 @@ function julie(random: SeededRandom): DrawnFile {
  * Strimzi deletes no topic that lacks a resource. It deletes the SCRAM-SHA-512 credentials, ACLs and quotas of named
  * users, and leaves a paused resource alone.
  */
-function strimzi(random: SeededRandom): DrawnFile {
+function strimzi(random: SeededRandom): RandomFile {
   const resource = (kind: string, name: string, annotations: object, spec: object) => {
     return { apiVersion: 'kafka.strimzi.io/v1', kind, metadata: { name, annotations }, spec };
   };
   const pause = { 'strimzi.io/pause-reconciliation': 'true' };
   const managed = declaredTopics(random);
-  const unmanaged = some(random, stateTopics);
-  const paused = some(random, ['bob', 'ksql']);
+  const unmanaged = randomSubset(random, stateTopics);
+  const paused = randomSubset(random, ['bob', 'ksql']);
   const spec = {
     authentication: { type: 'scram-sha-512' },
     quotas: { producerByteRate: 1e9 },
@@ -155,14 +161,14 @@ function strimzi(random: SeededRandom): DrawnFile {
 }
 
 /** Millrace's format lists everything of the kinds that have a section, and says nothing about the others. */
-function own(random: SeededRandom): DrawnFile {
+function own(random: SeededRandom): RandomFile {
   const declared = declaredTopics(random);
   const named = {
     topic: [...declared.keys()],
     user: ['ann'],
     acl: [],
     quota: ['user bob'],
-    subject: some(random, subjects),
+    subject: randomSubset(random, subjects),
   };
   const sections = {
     topic: { topics: byName(named.topic, (name) => ({ configs: declared.get(name) })) },
@@ -171,7 +177,7 @@ function own(random: SeededRandom): DrawnFile {
     quota: { quotas: [{ user: 'bob', producer_byte_rate: 1e9 }] },
     subject: { schemas: byName(named.subject, () => ({ file: 'order.avsc' })) },
   };
-  const all = Object.keys(sections) as Thing['kind'][];
+  const all = Object.keys(sections) as Resource['kind'][];
   const kinds = [pick(random, all), ...all.filter(() => !random.oneIn(3))];
   return {
     format: 'Millrace',
@@ -184,7 +190,7 @@ function own(random: SeededRandom): DrawnFile {
 export const formats = [gitops, julie, strimzi, own];
 
 /** Every format keeps topics with server state, and the credentials and ACLs that the cluster and the command need. */
-export function isAlwaysKept({ kind, name }: Thing): boolean {
+export function isAlwaysKept({ kind, name }: Resource): boolean {
   if (kind === 'topic') return serverTopics.includes(name);
   if (kind === 'user') return protectedUsers.includes(name.split(' ')[0]);
   return kind === 'acl' && ['User:admin', 'User:broker'].includes(name);

@@ -20,12 +20,12 @@ import { admin, ownAuthentication, saslClient, saslNode } from '../../support/no
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { untilResponds } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
-import { formats, isAlwaysKept, serverTopics, subjects, type Thing, topics, users } from './files.ts';
+import { formats, isAlwaysKept, type Resource, serverTopics, subjects, topics, users } from './files.ts';
 
 const password = 'secret';
 const schema = '"string"';
-const ofKind = (kind: Thing['kind'], names: readonly string[]): Thing[] => names.map((name) => ({ kind, name }));
-const textOf = ({ kind, name }: Thing): string => `${kind} ${name}`;
+const ofKind = (kind: Resource['kind'], names: readonly string[]): Resource[] => names.map((name) => ({ kind, name }));
+const textOf = ({ kind, name }: Resource): string => `${kind} ${name}`;
 
 /** Each cluster gets a random subset of these resources. */
 const candidates = [
@@ -132,7 +132,7 @@ export class PruneTrials {
     );
   }
 
-  private async contents(): Promise<Thing[]> {
+  private async contents(): Promise<Resource[]> {
     const { client } = this;
     const credentials = (await describeCredentials(client)).flatMap(({ name, credentials: own }) =>
       own.map(({ mechanism }) => `${name} ${mechanism!.name}`),
@@ -155,7 +155,7 @@ export class PruneTrials {
   }
 
   /** Also removes the previous file's additions, so that a seed is reproducible in isolation. */
-  private async fill(wanted: readonly Thing[]): Promise<void> {
+  private async fill(wanted: readonly Resource[]): Promise<void> {
     const { client } = this;
     const added = (await describeAcls(client))!.filter(
       (each) => each.resourceName !== 'foreign' && each.principal !== 'User:broker',
@@ -172,7 +172,7 @@ export class PruneTrials {
     }
   }
 
-  private async change({ kind, name }: Thing, adds: boolean): Promise<void> {
+  private async change({ kind, name }: Resource, adds: boolean): Promise<void> {
     const { client, registry } = this;
     const [first, second] = name.split(' ');
     if (kind === 'topic') await (adds ? client.admin.createTopic({ name }) : client.admin.deleteTopic(name));

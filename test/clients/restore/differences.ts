@@ -15,17 +15,17 @@ import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { batchOf, committedOf, hasOpenTransaction, moment, produce } from './scene.ts';
 
-export interface Stage {
+export interface RestoreFixture {
   readonly client: Client;
   /** The directory of the node's tiered storage. */
   readonly tier: string;
   millrace(line: string, status?: number): Promise<string>;
 }
 
-const first = (topic: string) => ({ topic, partition: 0 });
+const firstPartition = (topic: string) => ({ topic, partition: 0 });
 
 /** Creates a topic and a location for its backups. */
-async function begin({ client, tier, millrace }: Stage, name: string, configs: Record<string, string> = {}) {
+async function begin({ client, tier, millrace }: RestoreFixture, name: string, configs: Record<string, string> = {}) {
   const place = join(tier, `backups-of-${name}`);
   await client.admin.createTopic({ name, partitions: 1, configs });
   const restore = (more: string, status = 0) =>
@@ -34,7 +34,7 @@ async function begin({ client, tier, millrace }: Stage, name: string, configs: R
     client,
     place,
     restore,
-    write: (value: string, options = {}) => produce(client, first(name), batchOf([value], options)),
+    write: (value: string, options = {}) => produce(client, firstPartition(name), batchOf([value], options)),
     backUp: () => millrace(`backup create --to ${place} --topics ${name} --segment-size 2kB`),
     async refused(more: string): Promise<string> {
       const printed = await restore(`--as refused ${more}`, 1);
@@ -46,13 +46,14 @@ async function begin({ client, tier, millrace }: Stage, name: string, configs: R
 }
 
 function valuesOf(client: Client, topic: string): Promise<string[]> {
-  return Array.fromAsync(readStored(client, first(topic)), ({ value }) => Buffer.from(value!).toString());
+  return Array.fromAsync(readStored(client, firstPartition(topic)), ({ value }) => Buffer.from(value!).toString());
 }
 
-export function testPointsInTime(stage: () => Stage): void {
+export function testPointsInTime(stage: () => RestoreFixture): void {
   test('--at takes configuration and deleted or pruned offsets from that time, and names what changed', async () => {
     const { client, place, write, backUp, restore } = await begin(stage(), 'mistake', { 'retention.ms': '-1' });
-    const commit = (group: string, offset: number) => setGroupOffsets(client, group, [{ ...first('mistake'), offset }]);
+    const commit = (group: string, offset: number) =>
+      setGroupOffsets(client, group, [{ ...firstPartition('mistake'), offset }]);
     const offsetIn = async (group: string, name: string) =>
       (await groupOffsets(client, group)).find(({ topic }) => topic === name)?.offset;
     for (const value of 'abc') await write(value);
@@ -111,19 +112,19 @@ export function testPointsInTime(stage: () => Stage): void {
   });
 }
 
-export function testDamageAndNotes(stage: () => Stage): void {
+export function testDamageAndNotes(stage: () => RestoreFixture): void {
   test('a restore reports records missing from all backups, and a time that precedes all records', async () => {
     const { client, write, backUp, restore, refused } = await begin(stage(), 'holed');
     await write('a');
     await backUp();
     for (const value of 'bcd') await write(value);
-    await client.admin.deleteRecords([{ ...first('holed'), offset: 3 }]);
+    await client.admin.deleteRecords([{ ...firstPartition('holed'), offset: 3 }]);
     const time = await moment();
     assert.match(await backUp(), /Warning: topic holed: offsets 1 to 2 of partition 0 were deleted before any backup/);
     assert.match(await refused(`--at ${time}`), /Difference: Topic holed: offsets 1 to 2 of partition 0/);
     assert.match(await restore(`--as filled --at ${time} --dry-run`), /needs --accept-differences/);
     assert.match(await restore(`--as filled --at ${time} --accept-differences --format json`), /"offsets": 2,/);
-    assert.deepEqual(await committedOf(client, first('filled')), [0, 3]);
+    assert.deepEqual(await committedOf(client, firstPartition('filled')), [0, 3]);
     assert.match(await refused('--at 2020-01-01'), /none from that time or before/);
   });
 
@@ -153,8 +154,8 @@ export function testDamageAndNotes(stage: () => Stage): void {
     ] as const) {
       assert.match(await refused(way), /\.log is missing/);
       await restore(`--as ${name} ${way} --accept-differences`);
-      assert.ok(!(await hasOpenTransaction(client, first(name))));
-      assert.deepEqual(await committedOf(client, first(name)), [1, 4]);
+      assert.ok(!(await hasOpenTransaction(client, firstPartition(name))));
+      assert.deepEqual(await committedOf(client, firstPartition(name)), [1, 4]);
     }
   });
 
@@ -165,7 +166,7 @@ export function testDamageAndNotes(stage: () => Stage): void {
   });
 }
 
-export function testNeedOfFlag(stage: () => Stage): void {
+export function testNeedOfFlag(stage: () => RestoreFixture): void {
   test('restoring an empty or older topic with another needs an override only if a transaction may be split', async () => {
     const { client, millrace } = stage();
     const { place, write } = await begin(stage(), 'pair-early');
@@ -202,7 +203,7 @@ export function testNeedOfFlag(stage: () => Stage): void {
   test('a group whose dead-letter topic is rejected still gets its other configs and its offsets', async () => {
     const { client } = await begin(stage(), 'tasks');
     const configs = { 'errors.deadletterqueue.topic.name': 'failed', 'share.auto.offset.reset': 'earliest' };
-    const offsets = [{ ...first('tasks'), offset: 0, leaderEpoch: -1, metadata: '' }];
+    const offsets = [{ ...firstPartition('tasks'), offset: 0, leaderEpoch: -1, metadata: '' }];
     const warning = await restoreGroup(client, { name: 'task-workers', isShare: false, configs, offsets });
     assert.match(warning!, /^Group task-workers has no dead-letter topic.*=failed: .*dlq\./);
     await until(async () => {
@@ -214,12 +215,12 @@ export function testNeedOfFlag(stage: () => Stage): void {
   });
 }
 
-function testIdleCompactedTopic(stage: () => Stage): void {
+function testIdleCompactedTopic(stage: () => RestoreFixture): void {
   test('--at restores a compacted topic exactly if nothing was written after that time', async () => {
     const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
     const { client, write, backUp, restore } = await begin(stage(), 'idle', { ...configs, 'delete.retention.ms': '0' });
     const keysOf = (topic: string) =>
-      Array.fromAsync(readStored(client, first(topic)), ({ key }) => String(Buffer.from(key!)));
+      Array.fromAsync(readStored(client, firstPartition(topic)), ({ key }) => String(Buffer.from(key!)));
     await write('deleted', { key: 'ada' });
     await write('kept', { key: 'bob' });
     await backUp();

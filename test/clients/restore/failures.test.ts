@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { type Client, connect } from '../../../client/client.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { byLength, isLongRun, longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -17,13 +17,13 @@ import * as scene from './scene.ts';
 
 const tier = tempDirFor({ after });
 const place = join(tier, 'backups');
-const first = (topic: string) => ({ topic, partition: 0 });
+const firstPartition = (topic: string) => ({ topic, partition: 0 });
 /** Scales the size of the source topic and of its backup. */
 const recordBytes = byLength(30_000, 300_000);
 const ends: (() => Promise<void>)[] = [];
 let cluster: TestCluster;
 let client: Client;
-let millrace: MillraceHere;
+let millrace: InProcessCli;
 let stored: Awaited<ReturnType<typeof scene.storedOf>>;
 let committed: number[];
 
@@ -51,14 +51,14 @@ before(async () => {
     { after: (run) => ends.push(run) },
   );
   client = await connect({ bootstrap: cluster.bootstrap() });
-  millrace = new MillraceHere(cluster.bootstrap());
+  millrace = new InProcessCli(cluster.bootstrap());
   await client.admin.createTopic({ name: 'source', partitions: 2, replicationFactor: 3 });
   const history = new scene.RandomHistory(client, 'source', new SeededRandom(1));
   for (let round = 0; round < 3; round++) {
     await history.write(20);
     await history.endAll();
     for (let count = 0; count < 30; count++)
-      await scene.produce(client, first('source'), scene.batchOf([`${count}`.repeat(recordBytes)]));
+      await scene.produce(client, firstPartition('source'), scene.batchOf([`${count}`.repeat(recordBytes)]));
     // The next records get another leader epoch.
     if (!isLongRun && round > 0) continue;
     const leader = cluster.node(await leaderOf('source'));
@@ -66,10 +66,10 @@ before(async () => {
     await leader.start();
     await allInSync('source');
   }
-  await client.admin.deleteRecords([{ ...first('source'), offset: 5 }]);
+  await client.admin.deleteRecords([{ ...firstPartition('source'), offset: 5 }]);
   await millrace.run(`backup create --to ${place} --segment-size ${byLength('200kB', '2MB')}`);
-  stored = await scene.storedOf(client, first('source'));
-  committed = await scene.committedOf(client, first('source'));
+  stored = await scene.storedOf(client, firstPartition('source'));
+  committed = await scene.committedOf(client, firstPartition('source'));
 });
 
 after(async () => {
@@ -81,8 +81,8 @@ after(async () => {
 async function checkEachLeader(topic: string): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await allInSync(topic);
-    assert.deepEqual(await scene.storedOf(client, first(topic)), stored);
-    assert.deepEqual(await scene.committedOf(client, first(topic)), committed);
+    assert.deepEqual(await scene.storedOf(client, firstPartition(topic)), stored);
+    assert.deepEqual(await scene.committedOf(client, firstPartition(topic)), committed);
     if (!isLongRun && round === 1) return;
     const leader = cluster.node(await leaderOf(topic));
     await leader.kill();
@@ -112,7 +112,7 @@ test('a restore resumes after the leader is killed, between runs or during one',
   await leader.start();
   await allInSync('copied');
   for (const node of [1, 2, 3]) {
-    assert.deepEqual(await scene.storedOf(client, first('copied'), node), stored);
+    assert.deepEqual(await scene.storedOf(client, firstPartition('copied'), node), stored);
   }
   await checkEachLeader('copied');
 });
@@ -174,7 +174,7 @@ longTest(
 longTest('Apache Kafka refuses a restore before anything is written', async (t) => {
   if (!requireApacheKafka(t)) return;
   const apache = await TestCluster.start([{ id: 1, of: 'apache' }], t);
-  const printed = await new MillraceHere(apache.bootstrap()).run(`backup restore --from ${place}`, 1);
+  const printed = await new InProcessCli(apache.bootstrap()).run(`backup restore --from ${place}`, 1);
   assert.match(printed, /Broker 1 cannot restore records: it is Apache Kafka/);
   await using theirs = await connect({ bootstrap: apache.bootstrap() });
   assert.deepEqual(await theirs.admin.topics(), []);

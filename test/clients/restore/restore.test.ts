@@ -21,7 +21,7 @@ import { restoreEpochStep, restoreKey } from '../../../engine/base/restore.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../engine/protocol/errors.ts';
 import { scramMechanisms } from '../../../engine/security/sasl/mechanisms.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
@@ -36,8 +36,8 @@ const { batchOf, committedOf, offsetOf, produce, storedOf, tryProduce } = scene;
 const home = tempDirFor({ after });
 const tier = join(home, 'tier');
 const alice = { username: 'alice', password: 'alice-secret' };
-const first = (topic: string) => ({ topic, partition: 0 });
-const both = (topic: string) => [0, 1].map((partition) => ({ topic, partition }));
+const firstPartition = (topic: string) => ({ topic, partition: 0 });
+const bothPartitions = (topic: string) => [0, 1].map((partition) => ({ topic, partition }));
 
 let node: Millrace;
 let client: Client;
@@ -79,7 +79,7 @@ before(() => {
 after(end);
 
 function millrace(line: string, status = 0, user = 'admin'): Promise<string> {
-  return new MillraceHere(node.bootstrap).run(`${line} --command-config ${join(home, user)}`, status);
+  return new InProcessCli(node.bootstrap).run(`${line} --command-config ${join(home, user)}`, status);
 }
 const backUp = (more = '') => millrace(`backup create --to ${place} --segment-size 2kB ${more}`);
 const restore = (more: string, status = 0, user = 'admin') =>
@@ -101,13 +101,13 @@ test("one command restores a deleted topic's batches, start offset, configs and 
   const configs = { 'retention.ms': '999999999', 'max.message.bytes': '5000' };
   await client.admin.createTopic({ name: 'orders', partitions: 2, configs });
   const producer = { producerId: await newProducerId(), producerEpoch: 0 };
-  await produce(client, first('orders'), batchOf(['a', 'b', 'c']));
-  await produce(client, first('orders'), batchOf(['d'], { ...producer, baseSequence: 0 }));
+  await produce(client, firstPartition('orders'), batchOf(['a', 'b', 'c']));
+  await produce(client, firstPartition('orders'), batchOf(['d'], { ...producer, baseSequence: 0 }));
   await produce(client, { topic: 'orders', partition: 1 }, batchOf(['e', 'f']));
   // One log begins within a batch, and the other is empty.
-  await client.admin.deleteRecords(both('orders').map((each) => ({ ...each, offset: 2 })));
-  await setGroupOffsets(client, 'billing', [{ ...first('orders'), offset: 3 }]);
-  const stored = await Promise.all(both('orders').map((each) => storedOf(client, each)));
+  await client.admin.deleteRecords(bothPartitions('orders').map((each) => ({ ...each, offset: 2 })));
+  await setGroupOffsets(client, 'billing', [{ ...firstPartition('orders'), offset: 3 }]);
+  const stored = await Promise.all(bothPartitions('orders').map((each) => storedOf(client, each)));
   const { id } = await client.admin.topic('orders');
   await backUp();
   assert.match(await restore('--topics orders', 1), /never overwrites.*--as NAME/);
@@ -117,7 +117,7 @@ test("one command restores a deleted topic's batches, start offset, configs and 
   assert.ok(!(await client.admin.topics()).includes('orders'));
 
   assert.match(await restore('--topics orders'), /new id, because the cluster is not new.*Restored 1 topic, 1 group/s);
-  assert.deepEqual(await Promise.all(both('orders').map((each) => storedOf(client, each))), stored);
+  assert.deepEqual(await Promise.all(bothPartitions('orders').map((each) => storedOf(client, each))), stored);
   assert.deepEqual(await ownConfigs('orders'), configs);
   assert.deepEqual(
     (await groupOffsets(client, 'billing')).map(({ offset }) => offset),
@@ -127,7 +127,7 @@ test("one command restores a deleted topic's batches, start offset, configs and 
   assert.notEqual(restored.id, id);
   assert.equal(restored.partitions[0]!.leaderEpoch, restoreEpochStep);
   // The producer restarts its sequence in a new topic. Its batch must not count as a duplicate of the restored one.
-  assert.equal(await produce(client, first('orders'), batchOf(['g'], { ...producer, baseSequence: 0 })), 4);
+  assert.equal(await produce(client, firstPartition('orders'), batchOf(['g'], { ...producer, baseSequence: 0 })), 4);
   assert.equal(await produce(client, { topic: 'orders', partition: 1 }, batchOf(['h'])), 2);
 });
 
@@ -164,10 +164,10 @@ test('an interrupted restore keeps clients out, rejects bad batches, and resumes
   place = join(home, 'interrupted');
   await client.admin.createTopic({ name: 'long', partitions: 1 });
   for (let count = 0; count < 6; count++) {
-    await produce(client, first('long'), batchOf(['x'.repeat(2100)], { timeMs: 1_000_000 + count }));
+    await produce(client, firstPartition('long'), batchOf(['x'.repeat(2100)], { timeMs: 1_000_000 + count }));
   }
   await backUp('--topics long');
-  const stored = await storedOf(client, first('long'));
+  const stored = await storedOf(client, firstPartition('long'));
   const file = globSync(join(place, 'segments/**/*.log')).sort().at(-1)!;
   const bytes = readFileSync(file);
   writeFileSync(
@@ -181,7 +181,7 @@ test('an interrupted restore keeps clients out, rejects bad batches, and resumes
     await millrace(`backup create --to ${join(home, 'meanwhile')}`),
     /topic again is left out: it is being restored.*^Backup /ms,
   );
-  const to = first('again');
+  const to = firstPartition('again');
   assert.equal((await tryProduce(client, to, batchOf(['early']))).errorCode, errorCode.NOT_ENOUGH_REPLICAS);
   const fetched = await client.call(
     apiKey.Fetch,
@@ -210,7 +210,7 @@ test('an interrupted restore keeps clients out, rejects bad batches, and resumes
   assert.equal((await step({ afterOffset: afterOffset - 1, batches: sound })).endOffset, afterOffset);
 
   writeFileSync(file, bytes);
-  await produce(client, first('long'), batchOf(['later']));
+  await produce(client, firstPartition('long'), batchOf(['later']));
   await backUp('--topics long');
   assert.match(
     await restore('--topics long --as again'),
@@ -226,8 +226,8 @@ const checkpoints = new Map<string, scene.Checkpoint[]>();
 
 async function checkAt(topic: string, name: string, { time, committed }: scene.Checkpoint): Promise<string> {
   const printed = await restore(`--topics ${topic} --as ${name} --at ${time}`);
-  assert.deepEqual(await Promise.all(both(name).map((each) => committedOf(client, each))), committed, name);
-  for (const each of both(name)) assert.ok(!(await scene.hasOpenTransaction(client, each)));
+  assert.deepEqual(await Promise.all(bothPartitions(name).map((each) => committedOf(client, each))), committed, name);
+  for (const each of bothPartitions(name)) assert.ok(!(await scene.hasOpenTransaction(client, each)));
   const position = (await groupOffsets(client, `of-${topic}`)).find((each) => each.topic === name);
   assert.equal(position?.offset, committed[0]!.length);
   return printed;
@@ -242,7 +242,7 @@ test('--at restores the committed records and group offsets at any point in a ra
     const points: scene.Checkpoint[] = [];
     for (let round = 0; round < 4; round++) {
       const { committed } = await history.write(20);
-      await setGroupOffsets(client, `of-${topic}`, [{ ...first(topic), offset: committed[0]!.length }]);
+      await setGroupOffsets(client, `of-${topic}`, [{ ...firstPartition(topic), offset: committed[0]!.length }]);
       points.push({ committed, time: await scene.moment() });
       if (round % 2 === 1) await history.write(0).then(() => backUp(`--topics ${topic}`));
     }
@@ -262,15 +262,15 @@ test('after a total loss, everything is restored to a new node', async () => {
   const compacted = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
   await client.admin.createTopic({ name: 'state', partitions: 1, configs: compacted });
   for (const [index, key] of [...'abacadaz'].entries()) {
-    await produce(client, first('state'), batchOf([key], { key, timeMs: Date.now() - 1000 + 10 * index }));
+    await produce(client, firstPartition('state'), batchOf([key], { key, timeMs: Date.now() - 1000 + 10 * index }));
   }
-  await until(async () => (await committedOf(client, first('state'))).length === 5);
+  await until(async () => (await committedOf(client, firstPartition('state'))).length === 5);
   await client.admin.createTopic({ name: 'delayed', partitions: 1, configs: { 'millrace.delayed.delivery': 'true' } });
   await using producer = client.producer();
   const delayed = (value: string, afterMs: number) =>
     producer.send({ topic: 'delayed', value, headers: [{ key: 'millrace.deliver-after', value: `${afterMs}` }] });
   const values = () =>
-    Array.fromAsync(readStored(client, first('delayed')), ({ value }) => Buffer.from(value!).toString());
+    Array.fromAsync(readStored(client, firstPartition('delayed')), ({ value }) => Buffer.from(value!).toString());
   await delayed('tomorrow', 86_400_000);
   await delayed('soon', 20);
   await until(async () => (await values()).length === 1);
@@ -282,7 +282,7 @@ test('after a total loss, everything is restored to a new node', async () => {
   );
   await alterCredentials(client, 'carol', { set: [{ mechanism: scramMechanisms[0]!, password: 'carol-secret' }] });
   await changeQuotas(client, [{ entity: { user: 'carol' }, limits: { producer_byte_rate: 12345 } }]);
-  await setShareGroupOffsets(client, 'workers', [{ ...first('long'), offset: 4 }]);
+  await setShareGroupOffsets(client, 'workers', [{ ...firstPartition('long'), offset: 4 }]);
   await alterConfigs(
     client,
     { type: resourceType.group, name: 'workers' },
@@ -293,8 +293,8 @@ test('after a total loss, everything is restored to a new node', async () => {
   );
   const look = async () => ({
     topics: await Promise.all(names.map(async (name) => [(await client.admin.topic(name)).id, await ownConfigs(name)])),
-    stored: await Promise.all(names.map((name) => storedOf(client, first(name)))),
-    committed: await Promise.all(names.map((name) => committedOf(client, first(name)))),
+    stored: await Promise.all(names.map((name) => storedOf(client, firstPartition(name)))),
+    committed: await Promise.all(names.map((name) => committedOf(client, firstPartition(name)))),
     access: [await describeAcls(client), await allQuotas(client)],
     groups: [await anyGroupOffsets(client, 'workers'), await groupOffsets(client, `of-random-${seeds[0]}`)],
   });
@@ -302,7 +302,7 @@ test('after a total loss, everything is restored to a new node', async () => {
   const oldProducerId = await newProducerId();
   await produce(
     client,
-    first('long'),
+    firstPartition('long'),
     batchOf(['a'], { producerId: oldProducerId, producerEpoch: 0, baseSequence: 0 }),
   );
   await backUp();
@@ -336,14 +336,14 @@ test('a cluster with tiered storage serves the records from the backup, and copi
   const topic = `random-${seeds[0]}`;
   const printed = await restore(`--topics ${topic} --as borrowed`);
   assert.match(printed, /at once.*Pin .* 0 B were copied/s);
-  for (const { partition } of both(topic)) {
+  for (const { partition } of bothPartitions(topic)) {
     assert.deepEqual(
       await storedOf(client, { topic: 'borrowed', partition }),
       await storedOf(client, { topic, partition }),
     );
   }
-  const endOffset = await offsetOf(client, first('borrowed'), 'latest');
-  assert.equal(await produce(client, first('borrowed'), batchOf(['more'])), endOffset);
+  const endOffset = await offsetOf(client, firstPartition('borrowed'), 'latest');
+  assert.equal(await produce(client, firstPartition('borrowed'), batchOf(['more'])), endOffset);
   for (const [name, points] of checkpoints) {
     for (const [index, point] of points.entries()) {
       if (index > 0) assert.match(await checkAt(name, `${name}-borrowed-${index}`, point), /at once/);

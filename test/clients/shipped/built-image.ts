@@ -7,7 +7,7 @@ import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { sharedInstallation } from './installation.ts';
 import { makeLocalDebian } from './local-debian.ts';
 import { requireSandbox, Sandbox, type SandboxOptions } from './sandbox.ts';
-import type { Ending } from './started-program.ts';
+import type { CleanupScope } from './started-program.ts';
 
 export interface BuiltImage {
   readonly root: string;
@@ -66,7 +66,7 @@ export function volumesOf({ root, config }: BuiltImage): Record<string, string> 
 
 /** Like `docker run --read-only`. */
 export function runImage(
-  t: Ending,
+  t: CleanupScope,
   built: BuiltImage,
   { command, env, ...options }: Partial<SandboxOptions> & { readonly command?: readonly string[] },
 ): Sandbox {

@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFil
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { makeDebianPackage } from '../../../tools/release/debian-package.ts';
-import { manifest, ownCpu } from '../../../tools/release/target-packages.ts';
+import { hostArchitecture, manifest } from '../../../tools/release/target-packages.ts';
 import { sharedInstallation } from './installation.ts';
 import { makeLocalDebian } from './local-debian.ts';
 import { requireSandbox, Sandbox } from './sandbox.ts';
@@ -30,7 +30,7 @@ async function shell(t: TestContext, root: string, script: string, user = '0:0')
 
 function install(t: TestContext, root: string, version: string): Promise<string> {
   const options = {
-    processor: ownCpu(),
+    processor: hostArchitecture(),
     maintainer: 'Test <test@example.com>',
     version,
     compression: 'none',

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { makeInstallation } from '../../../tools/release/installation.ts';
 import { runProgram } from '../../../tools/release/run-program.ts';
-import { ownCpu } from '../../../tools/release/target-packages.ts';
+import { hostArchitecture } from '../../../tools/release/target-packages.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 let [dist, installation]: (string | undefined)[] = [];
@@ -19,7 +19,7 @@ export function sharedDist(): string {
 export function sharedInstallation(): string {
   if (installation === undefined) {
     installation = makeTempDir('millrace-installation-');
-    makeInstallation(installation, ownCpu(), sharedDist());
+    makeInstallation(installation, hostArchitecture(), sharedDist());
   }
   return installation;
 }

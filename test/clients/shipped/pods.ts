@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { type BuiltImage, hostsFileText, makeVolume, runImage } from './built-image.ts';
 import type { Sandbox } from './sandbox.ts';
-import { type Ending, StartedProgram } from './started-program.ts';
+import { type CleanupScope, StartedProgram } from './started-program.ts';
 
 interface Variable {
   readonly name: string;
@@ -49,7 +49,7 @@ export interface StatefulSet {
 export const namespace = 'streams';
 
 export class Pods {
-  private readonly t: Ending;
+  private readonly t: CleanupScope;
   private readonly image: BuiltImage;
   private readonly set: StatefulSet;
   private readonly container: PodContainer;
@@ -62,7 +62,7 @@ export class Pods {
   private readonly addresses = new Map<number, string>();
   private starts = 0;
 
-  constructor(t: Ending, image: BuiltImage, set: StatefulSet, configMaps: Readonly<Record<string, string>>) {
+  constructor(t: CleanupScope, image: BuiltImage, set: StatefulSet, configMaps: Readonly<Record<string, string>>) {
     this.t = t;
     this.image = image;
     this.set = set;

@@ -8,7 +8,7 @@ import { noCloudCredentials } from '../../support/nodes/no-cloud-credentials.ts'
 import { type CommandResult, runCommand } from '../../support/nodes/run-command.ts';
 import { type Skippable, skipForWant } from '../../support/nodes/skip.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
-import { type Ending, StartedProgram } from './started-program.ts';
+import { type CleanupScope, StartedProgram } from './started-program.ts';
 
 export interface SandboxOptions {
   readonly root: string;
@@ -80,7 +80,7 @@ export class Sandbox extends StartedProgram {
   private pid = '';
 
   /** The command runs as PID 1 in the sandbox. */
-  constructor(t: Ending, command: readonly string[], options: SandboxOptions) {
+  constructor(t: CleanupScope, command: readonly string[], options: SandboxOptions) {
     const spaces = ['--mount', '--pid', '--uts', ...(options.network === undefined ? [] : ['--net'])];
     const parameters = [...spaces, '--fork', 'sh', '-ec', scriptOf(command, options)];
     super(t, 'unshare', parameters, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });

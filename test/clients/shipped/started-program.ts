@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { until } from '../../support/nodes/until.ts';
 
-export interface Ending {
+export interface CleanupScope {
   after(run: () => unknown): void;
 }
 
@@ -15,7 +15,7 @@ export class StartedProgram {
   readonly child: ChildProcess;
   private hasEnded = false;
 
-  constructor(t: Ending, program: string, parameters: readonly string[], options: SpawnOptions) {
+  constructor(t: CleanupScope, program: string, parameters: readonly string[], options: SpawnOptions) {
     this.child = spawn(program, parameters, { ...options, detached: true });
     for (const stream of [this.child.stdout, this.child.stderr]) stream!.on('data', (chunk) => (this.printed += chunk));
     const kill = () => this.signal('SIGKILL');

@@ -2,7 +2,7 @@
 
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import {
-  type CrashChoices,
+  type CrashOptions,
   type CrashState,
   crashStates,
   kills,
@@ -11,7 +11,7 @@ import {
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import type { StoreImage } from '../../support/worlds/simulated-store.ts';
 
-export interface RecordedLife<M> {
+export interface RecordedWorkload<M> {
   readonly start: StoreImage;
   readonly recorded: readonly Recorded<M>[];
   /** Recovers from a crash state, and throws if any durability guarantee is violated. */
@@ -24,9 +24,9 @@ export interface RecordedLife<M> {
 }
 
 /** Records a crash scenario from a seed. */
-export type Life<M> = (seed: number) => Promise<RecordedLife<M>>;
+export type CrashWorkload<M> = (seed: number) => Promise<RecordedWorkload<M>>;
 
-export interface ExploredLife {
+export interface ExplorationResult {
   readonly states: number;
   /** The number of crash states in which the process was killed, restarted, and then lost power. */
   readonly killed: number;
@@ -42,10 +42,10 @@ export const exhaustive = { maxDropped: 3, dropsPerStep: 60, allSubsetsUpTo: 12 
 
 export async function explore<M>(
   name: string,
-  life: Life<M>,
+  life: CrashWorkload<M>,
   seed: number,
-  choices: Omit<CrashChoices, 'random'>,
-): Promise<ExploredLife> {
+  choices: Omit<CrashOptions, 'random'>,
+): Promise<ExplorationResult> {
   const { start, recorded, check, restart } = await life(seed);
   const random = new SeededRandom(seed);
   let states = 0;

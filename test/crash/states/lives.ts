@@ -1,18 +1,22 @@
-import type { Life } from './crash-life.ts';
-import { logLife } from './log-life.ts';
-import { metadataLife } from './metadata-life.ts';
-import { movesLife } from './moves-life.ts';
-import { topicsLife } from './topics-life.ts';
+import type { CrashWorkload } from './crash-life.ts';
+import { logWorkload } from './log-workload.ts';
+import { metadataWorkload } from './metadata-workload.ts';
+import { movesWorkload } from './moves-workload.ts';
+import { topicsWorkload } from './topics-workload.ts';
 
 /** The crash scenarios. */
 export const lives: readonly {
   readonly name: string;
-  readonly life: Life<never>;
+  readonly life: CrashWorkload<never>;
   /** Overrides the interval at which a normal test run samples steps. */
   readonly everyNthStep?: number;
 }[] = [
-  { name: "a partition's log from appends to retention and clean stops", life: logLife as Life<never> },
-  { name: 'a controller from formatting to snapshots that go', life: metadataLife as Life<never> },
-  { name: 'logs that are moved between two directories', life: movesLife as Life<never>, everyNthStep: 12 },
-  { name: 'topics that are made, deleted and made again', life: topicsLife as Life<never> },
+  { name: "a partition's log from appends to retention and clean stops", life: logWorkload as CrashWorkload<never> },
+  { name: 'a controller from formatting to snapshots that go', life: metadataWorkload as CrashWorkload<never> },
+  {
+    name: 'logs that are moved between two directories',
+    life: movesWorkload as CrashWorkload<never>,
+    everyNthStep: 12,
+  },
+  { name: 'topics that are made, deleted and made again', life: topicsWorkload as CrashWorkload<never> },
 ];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { PartitionLines } from '../../../engine/base/partition-lines.ts';
+import { PartitionLogBatcher } from '../../../engine/base/partition-log-batcher.ts';
 import type { MoveBounds, ReplicationHost, ReplicationQuota } from '../../../engine/replica/host.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
@@ -17,7 +17,7 @@ export const lonelyReplication: ReplicationHost = {
   countReplicated: () => {},
   countIsrChange: () => {},
   countLoss: () => {},
-  lines: new PartitionLines(new MemoryLogger(), new SteppedClock()),
+  lines: new PartitionLogBatcher(new MemoryLogger(), new SteppedClock()),
 };
 
 /** Log moves are unthrottled but take many steps, and no controller tracks directory assignments. */

@@ -16,7 +16,7 @@ import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
 import { StaleCheckpoints } from '../../../engine/coordinator/stale-checkpoints.ts';
 import { defaultLogConfig } from '../../../engine/log/config.ts';
 import { plainRecordWalk } from '../../../engine/log/validation/walk-records.ts';
-import { MetadataNeeds } from '../../../engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '../../../engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '../../../engine/metadata/topic-config-bytes.ts';
 import { alterLogDirectory } from '../../../engine/replica/alter-log-directory.ts';
@@ -149,7 +149,7 @@ export class SmallNode {
   #publish({ name, id, partitions }: SmallTopic): void {
     const topic = { name, id, isInternal: false, config: encodeTopicConfig(new Map()) };
     const states = Array.from({ length: partitions }, () => state);
-    const needs = new MetadataNeeds();
+    const needs = new RequiredCapacity();
     needs.addTopic(topic, states);
     for (const segment of this.#writer.reserve(needs)) this.#metadata.addSegment(segment);
     this.#writer.createTopic(topic, states);

@@ -2,9 +2,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import kafkajs from 'kafkajs';
-import { isTopicMade } from '../../support/clients/calls.ts';
+import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { leaderOf } from '../../support/clients/quorum-calls.ts';
-import { ClusterNode, freePlaces, type Place } from '../../support/nodes/cluster.ts';
+import { ClusterNode, freeNodePorts, type Place } from '../../support/nodes/cluster.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import type { FrameRecorder } from '../support/frame-recorder.ts';
@@ -20,7 +20,7 @@ const properties = {
 };
 
 async function nodeAt(recorder: FrameRecorder, place: Place, places: readonly Place[]) {
-  const [own] = await freePlaces(1);
+  const [own] = await freeNodePorts(1);
   await recorder.relay(place.port, own!.port);
   await recorder.relay(place.controllerPort, own!.controllerPort);
   const listeners = `PLAINTEXT://127.0.0.1:${own!.port},CONTROLLER://127.0.0.1:${own!.controllerPort}`;
@@ -38,13 +38,13 @@ async function nodeAt(recorder: FrameRecorder, place: Place, places: readonly Pl
 }
 
 export async function quorumSession(recorder: FrameRecorder): Promise<void> {
-  const places = await freePlaces(3);
+  const places = await freeNodePorts(3);
   const members = await Promise.all(places.map((place) => nodeAt(recorder, place, places)));
   const [first, second, late] = members.map(({ node }) => node) as [ClusterNode, ClusterNode, ClusterNode];
   try {
     await Promise.all([first.start(), second.start()]);
     for (let n = 0; n < 40; n++) {
-      await eventually(() => isTopicMade(places[n % 2]!.port, `metadata-${n}`), 'a topic');
+      await eventually(() => tryCreateTopic(places[n % 2]!.port, `metadata-${n}`), 'a topic');
     }
     await eventually(
       async () =>
@@ -58,7 +58,7 @@ export async function quorumSession(recorder: FrameRecorder): Promise<void> {
     await leader.stop();
     const others = places.filter(({ id }) => id !== leaderId);
     await leaderOf(others);
-    await eventually(() => isTopicMade(others[0]!.port, 'after'), 'a topic');
+    await eventually(() => tryCreateTopic(others[0]!.port, 'after'), 'a topic');
     await leader.restart();
     await replicate(places);
   } finally {

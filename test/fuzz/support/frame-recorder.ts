@@ -26,12 +26,12 @@ export class FrameRecorder {
 
   /** Forwards connections from `port` on 127.0.0.1 to the node at `nodePort`. */
   async relay(port: number, nodePort: number): Promise<void> {
-    const server = createServer((socket) => this.#passOn(socket, nodePort));
+    const server = createServer((socket) => this.#forward(socket, nodePort));
     server.listen(port, '127.0.0.1');
     await once(server, 'listening');
   }
 
-  #passOn(socket: Socket, nodePort: number): void {
+  #forward(socket: Socket, nodePort: number): void {
     const upstream = connect(nodePort, '127.0.0.1');
     let pending = Buffer.alloc(0);
     socket.on('data', (chunk) => {

@@ -27,9 +27,9 @@ import { checksum } from '#native/checksum.ts';
 import { compression, plainCompression } from '#native/compression.ts';
 import { controlCodec } from '#workers/control-codec.ts';
 import { LogLevels } from '../../../engine/base/log-levels.ts';
+import type { ControllerClient } from '../../../engine/controller-access/channel/controller-client.ts';
 import { createControllerChannels } from '../../../engine/controller-access/channel/create-controller-channels.ts';
-import { ownController } from '../../../engine/controller-access/channel/own-controller.ts';
-import type { ToController } from '../../../engine/controller-access/channel/to-controller.ts';
+import { localController } from '../../../engine/controller-access/channel/local-controller.ts';
 import { digests } from '../../../engine/io/digests.ts';
 import { Metrics } from '../../../engine/metrics/metrics.ts';
 import { changeVotersApi, type VoterChangeServices } from '../../../engine/quorum/network/voter-changes.ts';
@@ -49,7 +49,7 @@ import { openNode, type TestNode, testVoter, until } from '../../support/worlds/
 import { FakeClient, ShardGroup } from '../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
-import type { Known } from './request-maker.ts';
+import type { KnownResources } from './request-generator.ts';
 import { FuzzFailure } from './target.ts';
 
 const shards = 2;
@@ -77,7 +77,7 @@ const origin = { identity: ownIdentity, clientId: 'fuzz' };
 const compressionHere: Compression = { ...compression, compress: plainCompression.compress };
 
 /** Runs background jobs on the same thread, so that a seed always gives the same order. */
-const jobsAtOnce = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment['jobs'] => ({
+const inlineJobs = (logger: MemoryLogger, disk: SimulatedDisk): ShardEnvironment['jobs'] => ({
   checkBatch: (batch, config, nowMs, done) => {
     completeBatch(batch.slice(), config, nowMs, checksum, compressionHere).then(done, (error: unknown) =>
       logger.error({ err: error }, 'background validation of a batch failed'),
@@ -101,14 +101,14 @@ function voterChangesOf(raft: RaftDriver): VoterChangeServices {
   return { clusterId, listenerName: 'CONTROLLER', raft, kraftVersionsAt: () => Promise.resolve(null) };
 }
 
-interface WayEnvironment {
+interface RouteEnvironment {
   readonly clock: SteppedClock;
   readonly logger: MemoryLogger;
   readonly voterChanges: VoterChangeServices;
   readonly failed: (error: unknown) => void;
 }
 
-function waysTo(controller: Controller, raft: RaftDriver, environment: WayEnvironment): ToController {
+function routesTo(controller: Controller, raft: RaftDriver, environment: RouteEnvironment): ControllerClient {
   const { clock, logger, voterChanges, failed } = environment;
   const changeVoters = (key: number, version: number, body: Uint8Array) =>
     changeVotersApi(voterChanges, key, version, body);
@@ -119,7 +119,7 @@ function waysTo(controller: Controller, raft: RaftDriver, environment: WayEnviro
     clock,
     random: new SeededRandom(4),
     logger,
-    own: ownController({ controller, quorum: raft, logger, changeVoters }),
+    own: localController({ controller, quorum: raft, logger, changeVoters }),
     leaderId: () => settings.nodeId,
     nodeOf: () => undefined,
     connect: () => {
@@ -133,7 +133,7 @@ export class FuzzNode {
   readonly group: ShardGroup;
   readonly logger: MemoryLogger;
   readonly image = new MetadataImage();
-  readonly known: Known;
+  readonly known: KnownResources;
   readonly listener: ControllerListener;
   /** The reason for the most recent connection close. */
   closedFor = '';
@@ -149,7 +149,7 @@ export class FuzzNode {
     this.quorum = quorum;
     this.logger = new MemoryLogger();
     const disk = new SimulatedDisk();
-    this.group = new ShardGroup(shards, [], disk, jobsAtOnce(this.logger, disk));
+    this.group = new ShardGroup(shards, [], disk, inlineJobs(this.logger, disk));
     const { group, image, log, logger, controllerClock: clock } = this;
     const config = parseBrokerConfig(serverProperties);
     const fatal = (error: unknown): void => void group.failures.push(error);
@@ -184,7 +184,7 @@ export class FuzzNode {
     this.coordinator = new CoordinatorThread({
       memory,
       codec: controlCodec(),
-      toController: waysTo(controller, raft, { clock, logger, voterChanges, failed: fatal }),
+      toController: routesTo(controller, raft, { clock, logger, voterChanges, failed: fatal }),
       defer: group.defer,
       fatal,
     });
@@ -269,7 +269,7 @@ export class FuzzNode {
       name,
       id: committed.topicByName(name)?.id ?? 'AAAAAAAAAAAAAAAAAAAAAA',
     }));
-    (this.known as { topics: Known['topics'] }).topics = topics;
+    (this.known as { topics: KnownResources['topics'] }).topics = topics;
   }
 
   connect(shard: number): FakeClient {

@@ -18,7 +18,7 @@ export interface RunOptions {
 }
 
 /** Divides the cases among the targets by weight. */
-export function shareOut(targets: readonly FuzzTarget[], cases: number): Map<FuzzTarget, number> {
+export function distributeCases(targets: readonly FuzzTarget[], cases: number): Map<FuzzTarget, number> {
   const sum = targets.reduce((total, { weight }) => total + weight, 0);
   return new Map(targets.map((target) => [target, Math.ceil((cases * target.weight) / sum)]));
 }

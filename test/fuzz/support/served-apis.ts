@@ -61,7 +61,7 @@ export function withSize(frame: Uint8Array, size: number = frame.length): Buffer
 /** The source of bytes: Millrace's encoder (`made`), a node that may echo its input (`response`), or anything else. */
 export type Origin = 'made' | 'response' | 'foreign';
 
-export interface Read {
+export interface DecodedMessage {
   readonly message: object;
   /** Whether the message can be re-encoded. Invalid UTF-8 may outgrow its field, and tags may be out of order. */
   readonly canBeWritten: boolean;
@@ -77,7 +77,7 @@ export function readAndCompare(
   bytes: Uint8Array,
   version: number,
   origin: Origin,
-): Read | undefined {
+): DecodedMessage | undefined {
   const reader = new Reader(bytes);
   let message: object;
   try {

@@ -17,7 +17,7 @@ import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
-import { BatchMaker, type MadeBatch } from '../support/batch-maker.ts';
+import { BatchGenerator, type GeneratedBatch } from '../support/batch-generator.ts';
 import { type CaseOutcome, FuzzFailure, type FuzzTarget, hex } from '../support/target.ts';
 
 const nowMs = 1_700_000_000_000;
@@ -49,14 +49,14 @@ const configs: readonly ValidationConfig[] = [
 const codes = new Set<number>(Object.values(errorCode));
 const out = new ValidationResult();
 
-let maker: Promise<BatchMaker> | undefined;
+let maker: Promise<BatchGenerator> | undefined;
 
 export const batchesTarget: FuzzTarget = {
   name: 'batches',
   weight: 25,
   casesPerRound: 5000,
   begin: async () => {
-    maker ??= BatchMaker.create(nowMs);
+    maker ??= BatchGenerator.create(nowMs);
     const batches = await maker;
     return {
       run: (random) => runBatch(batches.make(random), random),
@@ -64,7 +64,7 @@ export const batchesTarget: FuzzTarget = {
   },
 };
 
-async function runBatch(made: MadeBatch, random: SeededRandom): Promise<CaseOutcome> {
+async function runBatch(made: GeneratedBatch, random: SeededRandom): Promise<CaseOutcome> {
   const { bytes } = made;
   try {
     walkAll(bytes);
@@ -112,7 +112,7 @@ function readAll(bytes: Uint8Array, at: number): number {
 }
 
 /** An accepted batch must contain its declared number of records, and a valid batch must rebuild to the same bytes. */
-function accepted(stored: Uint8Array, recordCount: number, { isSound }: MadeBatch): CaseOutcome {
+function accepted(stored: Uint8Array, recordCount: number, { isSound }: GeneratedBatch): CaseOutcome {
   if (batchSizeBytes(stored, 0) !== stored.length || batchRecordCount(stored, 0) !== recordCount) {
     throw new FuzzFailure('accepted with another size or count');
   }

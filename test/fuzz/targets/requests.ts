@@ -13,15 +13,15 @@ import { resourcesInUse } from '../../support/nodes/embedded-node.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { FakeClient } from '../../support/worlds/shard-group.ts';
 import { mutate, mutateShape } from '../mutate.ts';
-import { BatchMaker } from '../support/batch-maker.ts';
+import { BatchGenerator } from '../support/batch-generator.ts';
 import { FuzzNode } from '../support/fuzz-node.ts';
 import { recordedFrames } from '../support/recorded-frames.ts';
-import { brokenTexts, RequestMaker, type Wildness, withMember } from '../support/request-maker.ts';
+import { brokenTexts, type ExtremePercent, RequestGenerator, withMember } from '../support/request-generator.ts';
 import { checkErrorCodes, unknownErrorCause } from '../support/responses.ts';
 import {
+  type DecodedMessage,
   encodeBody,
   type Origin,
-  type Read,
   readAndCompare,
   requestOf,
   type ServedApi,
@@ -39,7 +39,7 @@ const betweenChecksMs = 60_000;
 /** Shorter delays are waited out. For longer ones, the client disconnects. */
 const longestWaitMs = 5000;
 
-let batches: Promise<BatchMaker> | undefined;
+let batches: Promise<BatchGenerator> | undefined;
 const serves = new Map<ListenerName, Map<number, ServedApi>>();
 
 export function requestsTarget(listener: ListenerName, weight: number): FuzzTarget {
@@ -48,7 +48,7 @@ export function requestsTarget(listener: ListenerName, weight: number): FuzzTarg
     weight,
     casesPerRound: 2000,
     begin: async () => {
-      batches ??= BatchMaker.create(1_700_000_000_000);
+      batches ??= BatchGenerator.create(1_700_000_000_000);
       const round = new RequestRound(listener, await FuzzNode.create(), await batches);
       await round.start();
       return round;
@@ -57,19 +57,19 @@ export function requestsTarget(listener: ListenerName, weight: number): FuzzTarg
 }
 
 /** A sent frame, with the information needed to check its response. */
-interface Sent {
+interface SentRequest {
   readonly frame: Uint8Array;
   readonly api: ServedApi | undefined;
   readonly version: number;
   readonly correlationId: number;
   /** Undefined if the frame does not decode as a request. */
-  readonly read: Read | undefined;
+  readonly read: DecodedMessage | undefined;
 }
 
 class RequestRound implements FuzzRound {
   private readonly listenerName: ListenerName;
   private readonly node: FuzzNode;
-  private readonly batches: BatchMaker;
+  private readonly batches: BatchGenerator;
   private apis!: Map<number, ServedApi>;
   /** Recorded frames for the APIs that this listener serves. */
   private recorded!: readonly Uint8Array[];
@@ -78,29 +78,29 @@ class RequestRound implements FuzzRound {
   private correlationId = 100;
   private cases = 0;
 
-  constructor(listener: ListenerName, node: FuzzNode, maker: BatchMaker) {
+  constructor(listener: ListenerName, node: FuzzNode, maker: BatchGenerator) {
     this.listenerName = listener;
     this.node = node;
     this.batches = maker;
   }
 
   async start(): Promise<void> {
-    const known = serves.get(this.listenerName) ?? (await this.askApis());
+    const known = serves.get(this.listenerName) ?? (await this.fetchApiVersions());
     serves.set(this.listenerName, known);
     this.apis = known;
     this.recorded = recordedFrames().filter((frame) => known.has(new Reader(frame).int16()));
     await checkSteady(this.node);
-    this.held = await this.holds();
+    this.held = await this.heldResources();
   }
 
   async run(random: SeededRandom): Promise<CaseOutcome> {
     if (this.client === undefined || this.client.isDestroyed || random.oneIn(50)) this.reconnect(random);
     const kind = pickWeighted(random, { made: 60, recorded: 12, header: 5, size: 3, rubbish: 2, many: 10, cut: 8 });
-    if (kind === 'size') return this.lieAboutSize(random);
+    if (kind === 'size') return this.sendWrongSize(random);
     const count = kind === 'many' ? 2 + random.below(maxConcurrent - 1) : 1;
     const sent = Array.from({ length: count }, () => this.frameOf(kind, random));
     const bytes = Buffer.concat(sent.map(({ frame }) => withSize(frame)));
-    if (kind === 'cut') await this.cutShort(bytes, random);
+    if (kind === 'cut') await this.sendTruncated(bytes, random);
     else await this.exchange(sent, bytes, random);
     this.cases += 1;
     if (this.cases % casesPerCheck === 0) await this.check();
@@ -115,14 +115,14 @@ class RequestRound implements FuzzRound {
     this.node.close();
   }
 
-  private frameOf(kind: string, random: SeededRandom): Sent {
+  private frameOf(kind: string, random: SeededRandom): SentRequest {
     if (kind === 'rubbish') {
       const frame = new Uint8Array(random.below(200));
       random.fill(frame);
       return this.sent(frame, 'foreign');
     }
     const isRecorded = kind === 'recorded' || (kind === 'many' && random.oneIn(4));
-    const frame = isRecorded ? this.recordedFrame(random) : this.madeFrame(random);
+    const frame = isRecorded ? this.recordedFrame(random) : this.generatedFrame(random);
     if (kind === 'header') return this.sent(headerBroken(frame, random), 'foreign');
     if (random.oneIn(isRecorded ? 2 : 4)) return this.sent(bodyBroken(frame, random), 'foreign');
     const broken = brokenTexts(frame);
@@ -130,14 +130,14 @@ class RequestRound implements FuzzRound {
     return this.sent(frame, isRecorded ? 'foreign' : 'made');
   }
 
-  private madeFrame(random: SeededRandom): Uint8Array {
+  private generatedFrame(random: SeededRandom): Uint8Array {
     const api = pick(random, [...this.apis.values()]);
     // The oldest Produce versions are advertised but not supported.
     const lowest = Math.max(api.minVersion, api.row.schemaMinVersion);
     const version = lowest + random.below(api.maxVersion - lowest + 1);
-    const wildness = pick<Wildness>(random, [0, 0, 5, 5, 40]);
+    const wildness = pick<ExtremePercent>(random, [0, 0, 5, 5, 40]);
     this.node.refreshKnown();
-    const maker = new RequestMaker(this.node.known, this.batches, random, api.requestSchema, version, wildness);
+    const maker = new RequestGenerator(this.node.known, this.batches, random, api.requestSchema, version, wildness);
     this.correlationId += 1;
     return requestOf(
       api.row,
@@ -155,13 +155,13 @@ class RequestRound implements FuzzRound {
   }
 
   /** Decodes the frame as the dispatcher should. */
-  private sent(frame: Uint8Array, origin: Origin): Sent {
+  private sent(frame: Uint8Array, origin: Origin): SentRequest {
     if (frame.length < 8) return { frame, api: undefined, version: -1, correlationId: -1, read: undefined };
     const reader = new Reader(frame);
     const [key, version, correlationId] = [reader.int16(), reader.int16(), reader.int32()];
     const api = this.apis.get(key);
     const isServed = api !== undefined && version >= api.minVersion && version <= api.maxVersion;
-    let read: Read | undefined;
+    let read: DecodedMessage | undefined;
     if (isServed && api.row.canRead(version)) {
       const bodyStart = bodyStartOf(frame, api, version);
       if (bodyStart >= 0) read = readAndCompare(api.request, frame.subarray(bodyStart), version, origin);
@@ -193,9 +193,9 @@ class RequestRound implements FuzzRound {
   }
 
   /** Sends the frames, and expects either their responses in order or a closed connection. */
-  private async exchange(sent: readonly Sent[], bytes: Uint8Array, random: SeededRandom): Promise<void> {
+  private async exchange(sent: readonly SentRequest[], bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
-    const waiting = sent.filter((one) => !isSilent(one));
+    const waiting = sent.filter((one) => !expectsNoResponse(one));
     const responses: Uint8Array[] = [];
     const isDone = (): boolean => {
       responses.push(...client.respondsTo());
@@ -227,7 +227,7 @@ class RequestRound implements FuzzRound {
     await this.node.settle(isDone, 30);
   }
 
-  private checkResponse({ api, version, correlationId, frame, read }: Sent, response: Uint8Array): void {
+  private checkResponse({ api, version, correlationId, frame, read }: SentRequest, response: Uint8Array): void {
     const what = `the response to ${hex(frame.subarray(0, 4000))}`;
     if (api === undefined) throw new FuzzFailure(`${what}: there is no such api`);
     const reader = new Reader(response);
@@ -240,11 +240,11 @@ class RequestRound implements FuzzRound {
     const said = readAndCompare(api.response, body, readable, 'response')?.message;
     checkErrorCodes(said, what, cause);
     if (api.row.key === apiKey.JoinGroup && read?.canBeWritten === true)
-      this.meet(read.message as JoinGroupRequest, said as JoinGroupResponse);
+      this.rememberMember(read.message as JoinGroupRequest, said as JoinGroupResponse);
   }
 
   /** Remembers a member that has joined, so that later requests can use its ID. */
-  private meet(
+  private rememberMember(
     { groupId, groupInstanceId: instanceId }: JoinGroupRequest,
     { memberId, generationId }: JoinGroupResponse,
   ): void {
@@ -254,8 +254,8 @@ class RequestRound implements FuzzRound {
   }
 
   /** Sends a size prefix that is too large, too small or negative. The rest of the stream is then unpredictable. */
-  private async lieAboutSize(random: SeededRandom): Promise<CaseOutcome> {
-    const frame = this.madeFrame(random);
+  private async sendWrongSize(random: SeededRandom): Promise<CaseOutcome> {
+    const frame = this.generatedFrame(random);
     const sizes = [-1, -(2 ** 31), 2 ** 31 - 1, 0, frame.length + 1 + random.below(5000), random.below(frame.length)];
     await this.deliver(this.client!, withSize(frame, pick(random, sizes)), random);
     await this.node.settle(() => this.client!.isDestroyed);
@@ -264,7 +264,7 @@ class RequestRound implements FuzzRound {
   }
 
   /** Disconnects in the middle of a frame, or right after it while responses are still pending. */
-  private async cutShort(bytes: Uint8Array, random: SeededRandom): Promise<void> {
+  private async sendTruncated(bytes: Uint8Array, random: SeededRandom): Promise<void> {
     const client = this.client!;
     const end = random.oneIn(2) ? bytes.length : random.below(bytes.length);
     client.holdsWrites = random.oneIn(3);
@@ -281,22 +281,22 @@ class RequestRound implements FuzzRound {
   private async check(): Promise<void> {
     if (this.client !== undefined && !this.client.isDestroyed) this.client.close();
     this.client = undefined;
-    await this.passTime();
+    await this.advanceTime();
     await this.node.stayRegistered();
     await checkSteady(this.node);
-    if (this.listenerName === 'controller') await this.askApis();
-    assert.deepEqual(await this.holds(), this.held);
+    if (this.listenerName === 'controller') await this.fetchApiVersions();
+    assert.deepEqual(await this.heldResources(), this.held);
   }
 
   /** Lets periodic tasks such as retention run on whatever state the requests have left. */
-  private async passTime(): Promise<void> {
+  private async advanceTime(): Promise<void> {
     const { group } = this.node;
     this.node.advance(betweenChecksMs);
     for (const shard of group.shards) shard.tick();
     await this.node.settle(() => false, 10);
   }
 
-  private async holds(): Promise<object[]> {
+  private async heldResources(): Promise<object[]> {
     const { node } = this;
     const look = (): object[] => resourcesInUse(node.group.shards.map((shard) => shard.stats()));
     for (let tries = 0; ; tries++) {
@@ -308,7 +308,7 @@ class RequestRound implements FuzzRound {
     }
   }
 
-  private async askApis(): Promise<Map<number, ServedApi>> {
+  private async fetchApiVersions(): Promise<Map<number, ServedApi>> {
     const client = this.listenerName === 'broker' ? this.node.connect(0) : this.node.connectToController();
     const body = Buffer.from('\u0005fuzz\u00021\u0000', 'latin1');
     client.send(
@@ -343,17 +343,17 @@ function bodyStartOf(frame: Uint8Array, api: ServedApi, version: number): number
 }
 
 /** A Produce with acks=0 has no response. */
-function isSilent({ api, read }: Sent): boolean {
+function expectsNoResponse({ api, read }: SentRequest): boolean {
   return api?.row.key === apiKey.Produce && (read?.message as { acks?: number } | undefined)?.acks === 0;
 }
 
 /** A malformed request or an error with acks=0 closes the connection, which also drops the requests after it. */
-function mayBeRefused(sent: readonly Sent[]): boolean {
-  return sent.some((one) => one.read?.canBeWritten !== true || isSilent(one));
+function mayBeRefused(sent: readonly SentRequest[]): boolean {
+  return sent.some((one) => one.read?.canBeWritten !== true || expectsNoResponse(one));
 }
 
 /** Whether the request may block for its own timeout or on other group members. Its client then disconnects early. */
-function mayWaitLong({ api, read }: Sent): boolean {
+function mayWaitLong({ api, read }: SentRequest): boolean {
   const key = api?.row.key;
   if (key === apiKey.JoinGroup || key === apiKey.SyncGroup) return true;
   // Each group waits 30 s for its share coordinator if an earlier request has unregistered the broker.

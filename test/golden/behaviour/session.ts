@@ -12,7 +12,7 @@ import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { plainProperties, propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
-import { dieWithUs } from '../../support/nodes/run-command.ts';
+import { killOnExit } from '../../support/nodes/run-command.ts';
 import { admin, ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
 import { untilResponds, waitTimeoutMs } from '../../support/nodes/until.ts';
@@ -146,7 +146,7 @@ export class Session implements AsyncDisposable {
   private async startCommand(words: string[]): Promise<Result> {
     const parameters = [join(this.checkout, 'bin/millrace.js'), 'start', ...words];
     const child = spawn(process.execPath, parameters, { cwd: this.home, stdio: ['ignore', 'pipe', 'ignore'] });
-    dieWithUs(child);
+    killOnExit(child);
     const closed = once(child, 'close');
     this.resources.defer(async () => {
       child.kill();

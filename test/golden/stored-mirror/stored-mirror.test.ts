@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../client/client.ts';
-import { MillraceHere } from '../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { storedSite } from './site.ts';
@@ -13,7 +13,7 @@ test('a stored mirror of 05d2930f keeps its records and offsets, resumes, and ca
   execFileSync('tar', ['-xzf', join(import.meta.dirname, '05d2930f.tar.gz'), '-C', home]);
   await using source = await startMillrace(storedSite(home, 'source'));
   await using target = await startMillrace(storedSite(home, 'target'));
-  const millrace = new MillraceHere(target.bootstrap);
+  const millrace = new InProcessCli(target.bootstrap);
   await using client = await connect({ bootstrap: target.bootstrap });
   const send = async (value: string) => {
     await using producer = client.producer();

@@ -1,24 +1,24 @@
 import type { Offset } from '../../../engine/base/brands.ts';
 import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
-import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
+import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** A fetch acknowledges that everything below its offset is durable, so those records must survive any crash. */
 export class AcknowledgedSurvives implements Checker {
   readonly #acknowledged = new Map<number, Offset>();
 
-  sent(node: Observed, message: RaftRequest | RaftResponse): void {
+  sent(node: ObservedNode, message: RaftRequest | RaftResponse): void {
     if (message.kind === 'fetch' && 'replica' in message) this.#acknowledged.set(node.nodeId, message.offset);
   }
 
-  truncated(node: Observed, entries: readonly ShadowEntry[]): void {
+  truncated(node: ObservedNode, entries: readonly ShadowEntry[]): void {
     const first = entries[0];
     const before = this.#acknowledged.get(node.nodeId);
     if (first === undefined || before === undefined) return;
     this.#acknowledged.set(node.nodeId, Math.min(before, first.baseOffset));
   }
 
-  opened(node: Observed): void {
+  opened(node: ObservedNode): void {
     const acknowledged = this.#acknowledged.get(node.nodeId) ?? 0;
     const { endOffset } = node.shadow.end;
     if (endOffset >= acknowledged) return;

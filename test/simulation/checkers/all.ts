@@ -1,18 +1,18 @@
 import { AcknowledgedSurvives } from './acknowledged-survives.ts';
 import type { Checker } from './checker.ts';
-import { CommittedOffsetsStay } from './committed-offsets-stay.ts';
-import { CommittedStays } from './committed-stays.ts';
-import { EpochsRise } from './epochs-rise.ts';
+import { CommittedSurvives } from './committed-survives.ts';
+import { DurableOffsetCommits } from './durable-offset-commits.ts';
 import { FencedMembersStayOut } from './fenced-members-stay-out.ts';
 import { ImagesEqual } from './images-equal.ts';
 import { IsrWithinReplicas } from './isr-within-replicas.ts';
 import { LogsMatch } from './logs-match.ts';
+import { MonotonicEpochs } from './monotonic-epochs.ts';
+import { MonotonicHighWatermark } from './monotonic-high-watermark.ts';
 import { OneAssignmentAGeneration } from './one-assignment-a-generation.ts';
 import { OneLeaderAnEpoch } from './one-leader-an-epoch.ts';
 import { OneOwnerAPartition } from './one-owner-a-partition.ts';
 import { OneVoteAnEpoch } from './one-vote-an-epoch.ts';
 import { RestartsKeepTheirPlace } from './restarts-keep-their-place.ts';
-import { WatermarksRise } from './watermarks-rise.ts';
 
 /** Holds all invariant checkers of a run, and passes every event to them. */
 export class Checkers {
@@ -20,18 +20,18 @@ export class Checkers {
   isOn = true;
   readonly logs = new LogsMatch();
   readonly leaders = new OneLeaderAnEpoch();
-  readonly committed = new CommittedStays();
+  readonly committed = new CommittedSurvives();
   readonly all: readonly Checker[] = [
     this.leaders,
     new OneVoteAnEpoch(),
-    new EpochsRise(),
-    new WatermarksRise(),
+    new MonotonicEpochs(),
+    new MonotonicHighWatermark(),
     this.logs,
     this.committed,
     new AcknowledgedSurvives(),
     new ImagesEqual(),
     new IsrWithinReplicas(),
-    new CommittedOffsetsStay(),
+    new DurableOffsetCommits(),
     new OneAssignmentAGeneration(),
     new FencedMembersStayOut(),
     new OneOwnerAPartition(),

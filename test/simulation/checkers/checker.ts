@@ -5,7 +5,7 @@ import type { LogShadow, ShadowEntry } from '../cluster/log-shadow.ts';
 import type { Assignment, CommitOutcome, GroupCommit, GroupMember, OffsetsRead, Synced } from './group-events.ts';
 
 /** One incarnation of a node, as the checkers see it. */
-export interface Observed {
+export interface ObservedNode {
   readonly nodeId: number;
   /** Increases with each restart. */
   readonly life: number;
@@ -15,22 +15,22 @@ export interface Observed {
 /** An invariant checker. It handles only the events that it needs, and throws InvariantViolated. */
 export interface Checker {
   /** The metadata log is open again after a restart, and Raft is about to begin in `epoch`. */
-  opened?(node: Observed, epoch: LeaderEpoch): void;
+  opened?(node: ObservedNode, epoch: LeaderEpoch): void;
   /** The node is in `epoch` now. */
-  epoch?(node: Observed, epoch: LeaderEpoch): void;
+  epoch?(node: ObservedNode, epoch: LeaderEpoch): void;
   /** The node leads `epoch`, whether or not it may write yet. */
-  leads?(node: Observed, epoch: LeaderEpoch): void;
+  leads?(node: ObservedNode, epoch: LeaderEpoch): void;
   /** The node has sent a message, which other nodes may now rely on. */
-  sent?(node: Observed, message: RaftRequest | RaftResponse): void;
+  sent?(node: ObservedNode, message: RaftRequest | RaftResponse): void;
   /** Like `sent`, for a response together with its request. */
-  onResponse?(node: Observed, request: RaftRequest, response: RaftResponse): void;
-  appended?(node: Observed, entries: readonly ShadowEntry[]): void;
+  onResponse?(node: ObservedNode, request: RaftRequest, response: RaftResponse): void;
+  appended?(node: ObservedNode, entries: readonly ShadowEntry[]): void;
   /** The entries were truncated to match the leader of `inEpoch`. */
-  truncated?(node: Observed, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void;
+  truncated?(node: ObservedNode, entries: readonly ShadowEntry[], inEpoch: LeaderEpoch): void;
   /** The node's high watermark has changed in `epoch`. Its initial value is -1. */
-  highWatermark?(node: Observed, from: Offset, to: Offset, epoch: LeaderEpoch): void;
+  highWatermark?(node: ObservedNode, from: Offset, to: Offset, epoch: LeaderEpoch): void;
   /** The node's committed image has advanced. */
-  image?(node: Observed, image: MetadataImage): void;
+  image?(node: ObservedNode, image: MetadataImage): void;
   /** The group leader is about to send a generation's assignment. */
   assigned?(by: GroupMember, assignment: Assignment): void;
   /** A member of a group has its assignment. */
@@ -56,6 +56,6 @@ export class InvariantViolated extends Error {
   }
 }
 
-export function nameOf({ nodeId, life }: Observed): string {
+export function nameOf({ nodeId, life }: ObservedNode): string {
   return `node ${nodeId} (life ${life})`;
 }

@@ -44,6 +44,6 @@ export interface OffsetsRead {
 }
 
 /** Returns a member's identity, which is stable across restarts if it has an instance ID. */
-export function lastingNameOf({ memberId, instanceId }: Pick<GroupMember, 'memberId' | 'instanceId'>): string {
+export function stableIdOf({ memberId, instanceId }: Pick<GroupMember, 'memberId' | 'instanceId'>): string {
   return instanceId ?? memberId;
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 import { dumpCommitted } from '../../support/worlds/dump-image.ts';
-import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
+import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** Serializing an image is slow, so images are only compared at every nth offset and at the end. */
 const comparedOneIn = 6;
@@ -10,7 +10,7 @@ const comparedOneIn = 6;
 export class ImagesEqual implements Checker {
   readonly #sums = new Map<number, { readonly sum: string; readonly by: string; readonly image: string }>();
 
-  image(node: Observed, image: MetadataImage): void {
+  image(node: ObservedNode, image: MetadataImage): void {
     if (image.committed.offset % comparedOneIn === 0) this.#compare(nameOf(node), image);
   }
 

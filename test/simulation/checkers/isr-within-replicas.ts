@@ -1,7 +1,7 @@
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
+import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
-interface Seen {
+interface SeenEpochs {
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
@@ -11,9 +11,9 @@ const invariant = 'partitions make sense';
 
 /** In every image, the ISR is a subset of the replicas and contains the leader, and partition epochs never decrease. */
 export class IsrWithinReplicas implements Checker {
-  readonly #seen = new Map<string, Seen>();
+  readonly #seen = new Map<string, SeenEpochs>();
 
-  image(node: Observed, image: MetadataImage): void {
+  image(node: ObservedNode, image: MetadataImage): void {
     const { committed } = image;
     const { offset } = committed;
     for (const { id, name } of committed.topics.values()) {
@@ -35,7 +35,7 @@ export class IsrWithinReplicas implements Checker {
     }
   }
 
-  #epochs(key: string, where: () => string, now: Seen): void {
+  #epochs(key: string, where: () => string, now: SeenEpochs): void {
     const before = this.#seen.get(key);
     if (before === undefined || now.offset > before.offset) this.#seen.set(key, now);
     if (before === undefined || now.offset <= before.offset) return;

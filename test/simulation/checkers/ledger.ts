@@ -4,13 +4,13 @@ import { InvariantViolated } from './checker.ts';
 export type Outcome = 'open' | 'committed' | 'aborted' | 'maybe';
 
 /** A client has received its producer ID and epoch, so earlier holders of the transactional ID are fenced. */
-export interface Begun {
+export interface ProducerSession {
   readonly transactionalId: string;
   readonly sentMs: number;
   readonly respondedMs: number;
 }
 
-interface Written {
+interface WrittenRecord {
   readonly partition: number;
   readonly value: string;
   /** -1 until the record is acknowledged. */
@@ -20,10 +20,10 @@ interface Written {
 /** A transaction from its client's view. */
 export interface Attempt {
   readonly serial: number;
-  readonly by: Begun;
+  readonly by: ProducerSession;
   /** The number that the transaction consumes, which is also the committed offset. Null if it only produces. */
   readonly input: number | null;
-  readonly records: Written[];
+  readonly records: WrittenRecord[];
   commitSentMs: number;
   outcome: Outcome;
 }
@@ -45,14 +45,14 @@ export interface FinalViews {
 /** Collects all transactions of a run, and checks them (like Jepsen's Kafka workload, and for exactly-once). */
 export class Ledger {
   readonly #attempts: Attempt[] = [];
-  readonly #begun = new Map<string, Begun[]>();
+  readonly #begun = new Map<string, ProducerSession[]>();
 
-  began(begun: Begun): void {
+  began(begun: ProducerSession): void {
     const known = this.#begun.get(begun.transactionalId) ?? [];
     this.#begun.set(begun.transactionalId, [...known, begun]);
   }
 
-  attempt(by: Begun, input: number | null): Attempt {
+  attempt(by: ProducerSession, input: number | null): Attempt {
     const serial = this.#attempts.length;
     const attempt: Attempt = {
       serial,
@@ -67,8 +67,8 @@ export class Ledger {
   }
 
   /** Generates new values that identify their transaction. */
-  write({ serial, records }: Attempt, partition: number, count: number): Written[] {
-    const added = Array.from({ length: count }, (_, index): Written => {
+  write({ serial, records }: Attempt, partition: number, count: number): WrittenRecord[] {
+    const added = Array.from({ length: count }, (_, index): WrittenRecord => {
       return { partition, value: `${serial}/${records.length + index}`, offset: -1 };
     });
     records.push(...added);
@@ -102,7 +102,7 @@ export class Ledger {
       checkOnce(view, `to a reader of ${name} records`);
     }
     this.#checkAcknowledged(views.uncommitted);
-    for (const attempt of this.#attempts) checkWhole(attempt, views.committed);
+    for (const attempt of this.#attempts) checkAtomic(attempt, views.committed);
     checkSame(views.committed, views.online.view, (partition, offset) => offset < views.online.ends[partition]!);
     const { offsets, view } = views.committedFrom;
     checkSame(views.committed, view, (partition, offset) => offset >= offsets[partition]!);
@@ -163,7 +163,7 @@ function isVisible({ records }: Attempt, view: View): boolean {
 }
 
 /** Readers must see all records of a transaction, or none. */
-function checkWhole(attempt: Attempt, view: View): void {
+function checkAtomic(attempt: Attempt, view: View): void {
   const { outcome, serial, records } = attempt;
   const isThere = isVisible(attempt, view);
   if (!isThere && outcome !== 'committed') return;
@@ -174,10 +174,10 @@ function checkWhole(attempt: Attempt, view: View): void {
 }
 
 /** Two readers must see the same records, as far as both have read. */
-function checkSame(all: View, other: View, isPart: (partition: number, offset: number) => boolean): void {
+function checkSame(all: View, other: View, isPartial: (partition: number, offset: number) => boolean): void {
   for (const [partition, values] of all.entries()) {
     for (const [offset, value] of values) {
-      if (!isPart(partition, offset) || other[partition]!.get(offset) === value) continue;
+      if (!isPartial(partition, offset) || other[partition]!.get(offset) === value) continue;
       throw new InvariantViolated('unseen record', `a reader passed ${value} at ${offset} of ${partition}`);
     }
     for (const [offset, value] of other[partition]!) {

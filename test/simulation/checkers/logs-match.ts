@@ -1,5 +1,5 @@
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
-import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
+import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** Log matching: if two logs have a batch with the same epoch and offset, they are identical up to that batch. */
 export class LogsMatch implements Checker {
@@ -10,11 +10,11 @@ export class LogsMatch implements Checker {
     return this.#chains.get(`${endOffset}@${epoch}`);
   }
 
-  opened(node: Observed): void {
+  opened(node: ObservedNode): void {
     this.appended(node, node.shadow.entries);
   }
 
-  appended(node: Observed, entries: readonly ShadowEntry[]): void {
+  appended(node: ObservedNode, entries: readonly ShadowEntry[]): void {
     for (const { endOffset, epoch, chain } of entries) {
       const name = `${endOffset}@${epoch}`;
       const before = this.#chains.get(name);

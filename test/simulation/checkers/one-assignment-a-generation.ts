@@ -1,5 +1,5 @@
 import { type Checker, InvariantViolated } from './checker.ts';
-import { type Assignment, type GroupMember, lastingNameOf, type Synced } from './group-events.ts';
+import { type Assignment, type GroupMember, type Synced, stableIdOf } from './group-events.ts';
 
 const invariant = 'one assignment a generation';
 
@@ -26,7 +26,7 @@ export class OneAssignmentAGeneration implements Checker {
     if (first !== serial) {
       throw new InvariantViolated(invariant, `${who} has assignment ${serial}, others have ${first}`);
     }
-    const given = found.assignment.partitions.get(lastingNameOf(member));
+    const given = found.assignment.partitions.get(stableIdOf(member));
     if (String(given) !== String(partitions)) {
       throw new InvariantViolated(invariant, `${who} has partitions ${partitions}, and was assigned ${given}`);
     }

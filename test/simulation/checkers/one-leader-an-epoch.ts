@@ -1,5 +1,5 @@
 import type { LeaderEpoch } from '../../../engine/base/brands.ts';
-import { type Checker, InvariantViolated, nameOf, type Observed } from './checker.ts';
+import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** Each epoch has at most one leader, which cannot lead that epoch again after a restart. */
 export class OneLeaderAnEpoch implements Checker {
@@ -9,7 +9,7 @@ export class OneLeaderAnEpoch implements Checker {
     return this.#leaders.size;
   }
 
-  leads(node: Observed, epoch: LeaderEpoch): void {
+  leads(node: ObservedNode, epoch: LeaderEpoch): void {
     const name = nameOf(node);
     const before = this.#leaders.get(epoch);
     if (before !== undefined && before !== name) {

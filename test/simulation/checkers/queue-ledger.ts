@@ -21,7 +21,7 @@ export interface Lock {
   rival?: { readonly memberId: string; readonly atMs: number };
 }
 
-interface Known {
+interface RecordState {
   lock?: Lock;
   /** When a final acknowledgement of the record was confirmed. */
   finishedMs: number;
@@ -35,7 +35,7 @@ interface Known {
 export class QueueLedger {
   /** Whether brokers have several shards. */
   hasShards = false;
-  private readonly partitions: Known[][] = [];
+  private readonly partitions: RecordState[][] = [];
 
   locked(lock: Lock, nowMs: number): void {
     const known = this.known(lock);
@@ -83,7 +83,7 @@ export class QueueLedger {
     }
   }
 
-  private known({ partition, offset }: Pick<Lock, 'partition' | 'offset'>): Known {
+  private known({ partition, offset }: Pick<Lock, 'partition' | 'offset'>): RecordState {
     const records = (this.partitions[partition] ??= []);
     return (records[offset] ??= { finishedMs: Number.POSITIVE_INFINITY, released: [], isHandled: false });
   }

@@ -34,7 +34,7 @@ export function checkReplicas(cluster: Cluster, ends: readonly number[]): void {
         throw new InvariantViolated('replicas have what is acknowledged', detail);
       }
     }
-    for (const replica of replicas) checkDense(index, replica);
+    for (const replica of replicas) checkContiguous(index, replica);
     for (const other of others) compare(index, first, other);
     compareProducers(cluster, index);
   }
@@ -47,7 +47,7 @@ function mayHaveRemains({ id, data }: SimulatedNode, index: number): boolean {
   return !data.columns.partitions.hasReplica(row, id) && data.columns.runtime.logDirectory(row) < 0;
 }
 
-function checkDense(index: number, { id, batches }: ReplicaLog): void {
+function checkContiguous(index: number, { id, batches }: ReplicaLog): void {
   let next = [...batches.keys()][0]!;
   for (const [offset, { endOffset }] of batches) {
     if (offset !== next)
@@ -57,7 +57,7 @@ function checkDense(index: number, { id, batches }: ReplicaLog): void {
 }
 
 /** Whether the replicas of each partition have the same end offset. A timeout may still abort a transaction. */
-export function areReplicasEven(cluster: Cluster): boolean {
+export function haveSameEndOffsets(cluster: Cluster): boolean {
   const ends = new Map<number, number>();
   return cluster.nodes.every(({ id, data }) =>
     Array.from({ length: cluster.setup.dataPartitions }).every((_, index) => {

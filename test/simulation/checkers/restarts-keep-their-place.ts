@@ -4,7 +4,7 @@ import type { GroupMember } from './group-events.ts';
 /** The maximum delivery delay of a join request. */
 const longestWayMs = 10_000;
 
-interface Absent {
+interface AbsentMember {
   readonly member: GroupMember;
   readonly partitions: readonly number[];
   readonly untilMs: number;
@@ -15,7 +15,7 @@ interface Absent {
  * just asked it to revoke other partitions.
  */
 export class RestartsKeepTheirPlace implements Checker {
-  readonly #absent = new Map<string, Absent>();
+  readonly #absent = new Map<string, AbsentMember>();
   /** When each member last asked to join, by group and instance. */
   readonly #joins = new Map<string, Map<string, number>>();
 

@@ -2,7 +2,7 @@ import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import { BrokerRegistration } from '../../../engine/controller-access/channel/broker-registration.ts';
-import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
+import type { SendRequest } from '../../../engine/controller-access/channel/controller-client.ts';
 import type { ImpairedLogDir } from '../../../engine/protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '../../../engine/protocol/silent-hosts.ts';
 import { randomUuid } from '../../../engine/protocol/uuid.ts';
@@ -16,7 +16,7 @@ export interface BrokerEnvironment {
   readonly random: Random;
   readonly logger: Logger;
   readonly previousBrokerEpoch: number;
-  readonly ask: Ask;
+  readonly ask: SendRequest;
   readonly heartbeatIntervalMs: number | undefined;
   readonly silentHosts: () => readonly SilentHost[];
   /** The image offset that the node's shard has acted on. */

@@ -143,8 +143,8 @@ export class Cluster {
     if (leader === undefined || leader === null) return false;
     const end = leader.driver.endOffset();
     const epoch = leader.driver.epoch();
-    return this.nodes.every(({ quorum, isTakingPart }) => {
-      if (quorum === null || !isTakingPart) return false;
+    return this.nodes.every(({ quorum, hasJoined }) => {
+      if (quorum === null || !hasJoined) return false;
       return quorum.driver.epoch() === epoch && quorum.driver.highWatermark() === end;
     });
   }

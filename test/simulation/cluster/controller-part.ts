@@ -1,8 +1,8 @@
 import type { Clock } from '../../../engine/base/clock.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
+import type { SendRequest } from '../../../engine/controller-access/channel/controller-client.ts';
 import { ControllerRegistration } from '../../../engine/controller-access/channel/controller-registration.ts';
-import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
 import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
 import { hasControllerRegistration } from '../../../engine/metadata/record-versions.ts';
 import { metadataVersionFeature } from '../../../engine/protocol/features.ts';
@@ -15,7 +15,7 @@ export interface ControllerEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly ask: Ask;
+  readonly ask: SendRequest;
 }
 
 /** The counterpart of BrokerPart for a dedicated controller. */

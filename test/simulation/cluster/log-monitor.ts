@@ -5,7 +5,7 @@ import type { MetadataRecord } from '../../../engine/protocol/record-frame.ts';
 import type { MetadataListener, SnapshotId } from '../../../engine/quorum/metadata-log.ts';
 import { startOfLog } from '../../../engine/quorum/raft-startup.ts';
 import type { OffsetAndEpoch } from '../../../engine/raft/types.ts';
-import { InvariantViolated, nameOf, type Observed } from '../checkers/checker.ts';
+import { InvariantViolated, nameOf, type ObservedNode } from '../checkers/checker.ts';
 import type { World } from '../world/world.ts';
 import type { ShadowEntry } from './log-shadow.ts';
 import type { LogObserver } from './observed-raft-log.ts';
@@ -17,7 +17,7 @@ const readBytes = 1 << 20;
 export class LogMonitor implements LogObserver, MetadataListener {
   readonly isInTransaction = false;
   readonly #world: World;
-  readonly #node: Observed;
+  readonly #node: ObservedNode;
   readonly #quorum: QuorumPart;
   #highWatermark: Offset = -1;
   #lastReplayed: Offset = -1;
@@ -28,7 +28,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
   #epoch: LeaderEpoch = 0;
   #role = '';
 
-  constructor(world: World, node: Observed, quorum: QuorumPart) {
+  constructor(world: World, node: ObservedNode, quorum: QuorumPart) {
     this.#world = world;
     this.#node = node;
     this.#quorum = quorum;
@@ -69,15 +69,15 @@ export class LogMonitor implements LogObserver, MetadataListener {
   appended(bytes: Uint8Array): void {
     const entries = this.#node.shadow.append(bytes);
     // A leader's appends, and even its epoch, can be lost until they are durable.
-    if (this.#quorum.driver.role !== 'leader') this.#tellAppended(entries);
+    if (this.#quorum.driver.role !== 'leader') this.#reportAppended(entries);
   }
 
   flushed(endOffset: Offset): void {
-    this.#tellAppended(this.#node.shadow.between(this.#flushed, endOffset));
+    this.#reportAppended(this.#node.shadow.between(this.#flushed, endOffset));
     this.#flushed = endOffset;
   }
 
-  #tellAppended(entries: readonly ShadowEntry[]): void {
+  #reportAppended(entries: readonly ShadowEntry[]): void {
     this.#guard(() => this.#world.checkers.tell((checker) => checker.appended?.(this.#node, entries)));
   }
 
@@ -123,7 +123,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
   }
 
   committed(highWatermark: Offset): void {
-    this.#moved(highWatermark);
+    this.#onHighWatermark(highWatermark);
     const { image, driver } = this.#quorum;
     // A new leader commits what is left of the last epoch before it counts as the leader.
     this.#world.partitions.look(image, this.#world.coverage);
@@ -134,7 +134,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
     this.#guard(() => this.#world.checkers.tell((checker) => checker.image?.(this.#node, image)));
   }
 
-  #moved(highWatermark: Offset): void {
+  #onHighWatermark(highWatermark: Offset): void {
     const before = this.#highWatermark;
     this.#highWatermark = highWatermark;
     const epoch = this.#quorum.driver.epoch();
@@ -148,7 +148,7 @@ export class LogMonitor implements LogObserver, MetadataListener {
   }
 
   endSnapshot(id: SnapshotId, _lastTimestampMs: TimestampMs): void {
-    this.#moved(Math.max(this.#highWatermark, id.offset));
+    this.#onHighWatermark(Math.max(this.#highWatermark, id.offset));
   }
 
   leaderChanged(_leaderId: NodeId, _epoch: LeaderEpoch): void {

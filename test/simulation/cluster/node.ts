@@ -2,8 +2,8 @@ import type { Offset } from '../../../engine/base/brands.ts';
 import { type Disk, DiskError } from '../../../engine/base/disk.ts';
 import type { RespondWithBody } from '../../../engine/controller/controller-requests.ts';
 import type { HostMonitor } from '../../../engine/controller/host-monitor.ts';
+import type { SendRequest } from '../../../engine/controller-access/channel/controller-client.ts';
 import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-change-listener.ts';
-import type { Ask } from '../../../engine/controller-access/channel/to-controller.ts';
 import { LogError } from '../../../engine/log/log-error.ts';
 import { apiRow } from '../../../engine/protocol/api-table.ts';
 import { metadataVersionFeature } from '../../../engine/protocol/features.ts';
@@ -14,13 +14,13 @@ import { MetadataCorruptError } from '../../../engine/quorum/raft-records.ts';
 import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
 import { ownIdentity } from '../../../engine/security/identity.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
-import type { Observed } from '../checkers/checker.ts';
+import type { ObservedNode } from '../checkers/checker.ts';
 import type { ThreadOptions } from '../handoffs/several-shards.ts';
 import { ThreadLife } from '../handoffs/thread-life.ts';
 import { codecsOf } from '../workload/codecs.ts';
 import { MachineDisk } from '../world/machine-disk.ts';
 import type { Network } from '../world/network.ts';
-import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
+import { type ClockSkew, NodeClock } from '../world/node-clock.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
 import { type BrokerEnvironment, BrokerPart } from './broker-part.ts';
@@ -40,7 +40,7 @@ const restartMs = 700;
 const askTimeoutMs = 2_000;
 const leaveTimeoutMs = 3_000;
 
-function isOfDisk(error: unknown): error is Error {
+function isDiskError(error: unknown): error is Error {
   if (error instanceof LogError) return error.reason === 'corrupt';
   return error instanceof DiskError || error instanceof MetadataCorruptError || error instanceof ProtocolError;
 }
@@ -48,14 +48,14 @@ function isOfDisk(error: unknown): error is Error {
 /** A machine with its own disk and clocks, and the successive incarnations of the node on it. */
 export class SimulatedNode {
   readonly id: number;
-  readonly time: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
+  readonly time: ClockSkew = { rate: 1, wallOffsetMs: 0 };
   readonly disk: MachineDisk;
   readonly #world: World;
   readonly #network: Network;
   readonly #setup: Setup;
   readonly #random: SeededRandom;
   readonly #nodeOf: (id: number) => SimulatedNode;
-  #lives = 0;
+  #startCount = 0;
   #lastEnd: Offset = 0;
   #previousBrokerEpoch = -1;
   life: ProcessLife | null = null;
@@ -66,7 +66,7 @@ export class SimulatedNode {
   /** Only set on a dedicated controller. */
   #controllerPart: ControllerPart | null = null;
   #watch: LogMonitor | null = null;
-  observed: (Observed & { readonly shadow: LogShadow }) | null = null;
+  observed: (ObservedNode & { readonly shadow: LogShadow }) | null = null;
 
   constructor(id: number, setup: Setup, world: World, network: Network, nodeOf: (id: number) => SimulatedNode) {
     this.id = id;
@@ -87,7 +87,7 @@ export class SimulatedNode {
   }
 
   /** Whether the node is registered and, if it is a broker, unfenced. */
-  get isTakingPart(): boolean {
+  get hasJoined(): boolean {
     return this.isBroker ? this.broker?.isUnfenced === true : this.#controllerPart?.isRegistered === true;
   }
 
@@ -109,9 +109,9 @@ export class SimulatedNode {
   start(): void {
     if (this.isUp) return;
     this.#network.powerOn(this.id);
-    const life = new ProcessLife(this.id, ++this.#lives);
+    const life = new ProcessLife(this.id, ++this.#startCount);
     this.life = life;
-    this.disk.rotDue = 0;
+    this.disk.bitFlipsDue = 0;
     this.#world.trace.note(`${this.id}: starts, life ${life.number}`);
     this.#open(life).catch((error: unknown) => {
       if (life.isAlive && this.#world.flips?.refused(this, error) !== true) this.#failed(life, error);
@@ -136,7 +136,7 @@ export class SimulatedNode {
       send: (correlation, to, request) => {
         if (wire === null) this.#send(life, correlation, to, request);
         else {
-          this.#tellSent(request);
+          this.#reportSent(request);
           wire.send(correlation, to, request);
         }
       },
@@ -166,7 +166,7 @@ export class SimulatedNode {
     this.quorum = quorum;
     this.#watch = watch;
     if (wire !== null) this.#network.listen(life, controllerPort, (transport) => wire!.accept(transport));
-    const ask: Ask =
+    const ask: SendRequest =
       wire?.toController.ask ?? ((apiKey, request, onResponse) => this.#ask(life, clock, apiKey, request, onResponse));
     const shared = { nodeId: this.id, clock, random, logger, ask };
     if (this.isBroker) this.#register(shared, quorum, data, hosts);
@@ -295,7 +295,7 @@ export class SimulatedNode {
    * failure after the next has started.
    */
   #failed(life: ProcessLife, error: unknown): void {
-    if (!isOfDisk(error) || !life.hasFeltDiskFault) {
+    if (!isDiskError(error) || !life.hasFeltDiskFault) {
       this.#world.trace.note(`${this.id}: fails without a reason: ${String(error)}`);
       this.#world.fail(error);
       return;
@@ -362,7 +362,7 @@ export class SimulatedNode {
   #send(life: ProcessLife, correlation: number, to: number, request: RaftRequest): void {
     const driver = this.quorum?.driver;
     if (driver === undefined || !life.isAlive) return;
-    this.#tellSent(request);
+    this.#reportSent(request);
     const target = to < -1 ? this.#setup.voters[-2 - to]! : to;
     this.#network.call(
       life,
@@ -386,14 +386,14 @@ export class SimulatedNode {
           coverage.count(request.preVote ? 'pre-vote refused' : 'vote refused');
         }
         checkers.tell((checker) => checker.onResponse?.(observed, request, response));
-        this.#tellSent(response);
+        this.#reportSent(response);
         reply(response);
       },
       maxBytes,
     );
   }
 
-  #tellSent(message: RaftRequest | RaftResponse): void {
+  #reportSent(message: RaftRequest | RaftResponse): void {
     const { observed } = this;
     if (observed === null) return;
     const { checkers } = this.#world;
@@ -409,8 +409,8 @@ export class SimulatedNode {
     life: ProcessLife,
     clock: NodeClock,
     apiKey: number,
-    request: Parameters<Ask>[1],
-    done: Parameters<Ask>[2],
+    request: Parameters<SendRequest>[1],
+    done: Parameters<SendRequest>[2],
   ): void {
     const { stableMaxVersion: version } = apiRow(apiKey)!;
     const codecs = codecsOf(apiKey);

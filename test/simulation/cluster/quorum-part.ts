@@ -13,7 +13,7 @@ import { loadStorage, readBootstrapRecords } from '../../../engine/quorum/kraft-
 import { metadataLogConfig, openPartitionRaftLog } from '../../../engine/quorum/partition-raft-log.ts';
 import { RaftDriver, type RaftDriverOptions } from '../../../engine/quorum/raft-driver.ts';
 import { openRaftStorage, type RaftStorage } from '../../../engine/quorum/raft-startup.ts';
-import { defaultSnapshotSettings } from '../../../engine/quorum/snapshot-keeper.ts';
+import { defaultSnapshotSettings } from '../../../engine/quorum/snapshot-manager.ts';
 import { defaultRaftTimings } from '../../../engine/raft/types.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { compression } from '../../../native-bindings/compression.ts';

@@ -52,7 +52,7 @@ export interface Setup {
   readonly hasDamage?: boolean;
   /** Bits are flipped in the files of stopped nodes (../faults/bit-flips.ts). */
   readonly hasFlips?: boolean;
-  /** Disks fill up and hang (../faults/sick-disks.ts). With `areOnlyFault`, availability is checked too. */
+  /** Disks fill up and hang (../faults/degraded-disks.ts). With `areOnlyFault`, availability is checked too. */
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */
   readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
@@ -139,7 +139,7 @@ export function withDamage(plain: Setup, random: SeededRandom): Setup {
 }
 
 /** Whether non-empty partitions fall asleep within a run. Empty ones always do. */
-export function isSleepy({ properties }: Setup): boolean {
+export function hasIdleTimeout({ properties }: Setup): boolean {
   return properties.has(idleKey);
 }
 

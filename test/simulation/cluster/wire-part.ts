@@ -2,10 +2,10 @@ import { LogLevels } from '../../../engine/base/log-levels.ts';
 import type { Logger } from '../../../engine/base/logger.ts';
 import type { Random } from '../../../engine/base/random.ts';
 import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { ControllerClient } from '../../../engine/controller-access/channel/controller-client.ts';
 import { createControllerChannels } from '../../../engine/controller-access/channel/create-controller-channels.ts';
 import { LeaderChangeListener } from '../../../engine/controller-access/channel/leader-change-listener.ts';
-import { ownController } from '../../../engine/controller-access/channel/own-controller.ts';
-import type { ToController } from '../../../engine/controller-access/channel/to-controller.ts';
+import { localController } from '../../../engine/controller-access/channel/local-controller.ts';
 import { ControllerListener } from '../../../engine/controller-access/listener/controller-listener.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { Metrics } from '../../../engine/metrics/metrics.ts';
@@ -40,7 +40,7 @@ export interface WireEnvironment {
 
 /** A node's wire-level communication: Raft requests, the controller listener and channels to the active controller. */
 export class WirePart {
-  readonly toController: ToController;
+  readonly toController: ControllerClient;
   readonly #environment: WireEnvironment;
   readonly #book: AddressBook;
   readonly #network: RaftNetwork;
@@ -92,7 +92,7 @@ export class WirePart {
     return this.#listener?.accept(transport, 'CONTROLLER') ?? null;
   }
 
-  #makeController(): ToController {
+  #makeController(): ControllerClient {
     const { nodeId, clock, random, logger, quorum, connect, failed } = this.#environment;
     return createControllerChannels({
       nodeId,
@@ -101,7 +101,7 @@ export class WirePart {
       clock,
       random,
       logger,
-      own: ownController({ controller: quorum.controller, quorum: quorum.driver, logger }),
+      own: localController({ controller: quorum.controller, quorum: quorum.driver, logger }),
       leaderId: () => quorum.driver.leaderId(),
       nodeOf: (id) => {
         const endpoint = this.#book.endpointsOf(id)[0];

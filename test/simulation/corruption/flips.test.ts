@@ -40,7 +40,7 @@ function flip(world: ScrubbedCluster, random: SeededRandom, id: number, taken: S
     ? [other, random.below(length)]
     : [batch.path, batch.at + random.below(random.oneIn(2) ? 17 : batch.length)];
   const bit = random.below(8);
-  world.cluster.turnBit(id, path, at, bit);
+  world.cluster.flipBit(id, path, at, bit);
   return `node ${id}: bit ${bit} at ${at} of ${path}${path === batch.path ? ` (byte ${at - batch.at} of offset ${batch.offset})` : ''}`;
 }
 
@@ -137,7 +137,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
   // Low bits turn one digit into another, which no parser notices.
   const [at, bit] = [random.below(length), random.below(random.oneIn(2) ? 2 : 8)];
   notes.push(`bit ${bit} at ${at} of ${path}`);
-  cluster.turnBit(1, path, at, bit);
+  cluster.flipBit(1, path, at, bit);
   await cluster.run(20);
   await cluster.restart(1);
   await cluster.until(() => cluster.state(0).isr.length === 2, 'the replica is in sync');

@@ -7,7 +7,7 @@ import { byLength } from '../../support/nodes/run-length.ts';
 import type { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
-async function filled(diskMs = 0): Promise<ScrubbedCluster> {
+async function clusterWithRecords(diskMs = 0): Promise<ScrubbedCluster> {
   const world = await ScrubbedCluster.start({ nodes: 2, diskMs });
   await world.write(['aborted'], 1);
   await world.end(1, 'abort');
@@ -38,7 +38,7 @@ function breakSector(disk: SimulatedDisk, path: string): { isBad: boolean } {
 
 for (const suffix of ['log', 'index', 'timeindex', 'txnindex']) {
   test(`a scrub repairs a bad sector in a .${suffix} file`, async () => {
-    const world = await filled();
+    const world = await clusterWithRecords();
     const sector = breakSector(world.cluster.disks.get(1)!, world.files(1, new RegExp(`\\.${suffix}$`))[0]![0]);
     assert.match((await world.scrub(1)).join(), /^0-\d+ repaired$/);
     assert.equal(sector.isBad, false);
@@ -47,7 +47,7 @@ for (const suffix of ['log', 'index', 'timeindex', 'txnindex']) {
 }
 
 test('a bad sector that a consumer hits is repaired without a scrub', async () => {
-  const world = await filled();
+  const world = await clusterWithRecords();
   const { cluster } = world;
   breakSector(cluster.disks.get(1)!, world.files(1)[0]![0]);
   for (let attempt = 0; attempt < 3; attempt++)
@@ -58,13 +58,13 @@ test('a bad sector that a consumer hits is repaired without a scrub', async () =
 });
 
 /** Corrupts a batch and an index, and starts the repair, which overwrites the batch and then rewrites the segment. */
-async function repairing() {
-  const world = await filled(1);
+async function startRepair() {
+  const world = await clusterWithRecords(1);
   const { cluster } = world;
   await cluster.run(300);
   await cluster.finish(cluster.nodes.get(1)!.writeCheckpoints());
   await world.flip(1, 4);
-  cluster.turnBit(1, world.files(1, /\.index$/)[0]![0], 7);
+  cluster.flipBit(1, world.files(1, /\.index$/)[0]![0], 7);
   await cluster.run(50);
   const replica = await world.replica(1);
   await world.ask(1, { start: { topics: null, bytesPerSecond: 0 } });
@@ -75,7 +75,7 @@ async function repairing() {
 test('a crash at any moment of a repair loses nothing, and the next scrub completes it', async () => {
   let interruptedRewrites = 0;
   for (let delayMs = 0; ; delayMs += byLength(7, 1)) {
-    const { world, cluster, replica } = await repairing();
+    const { world, cluster, replica } = await startRepair();
     await cluster.run(delayMs);
     if (!replica.log.isUnderRepair) break;
     cluster.kill(1);
@@ -91,7 +91,7 @@ test('a crash at any moment of a repair loses nothing, and the next scrub comple
 });
 
 test('a replica is not handed to another shard until its repair has ended', async () => {
-  const { cluster, replica } = await repairing();
+  const { cluster, replica } = await startRepair();
   const { row } = replica.identity;
   const { handoff } = cluster.nodes.get(1)!.shards.find(({ replicas }) => replicas.isLive(row))!.replicas;
   for (; replica.log.isUnderRepair; await cluster.run(1)) assert.equal(handoff.readinessOf(row), 'pinned');

@@ -6,7 +6,7 @@ import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
 /** Starts a cluster and writes thirty batches of two records. */
-async function filled(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}): Promise<ScrubbedCluster> {
+async function clusterWithRecords(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}): Promise<ScrubbedCluster> {
   const world = await ScrubbedCluster.start({ nodes: 2, ...choices });
   for (let batch = 0; batch < 30; batch++) await world.write(['same', `k${batch}`]);
   await world.replicated();
@@ -28,7 +28,7 @@ for (const [field, byte] of Object.entries({
   record: 66,
 })) {
   test(`a leader repairs the ${field} that a follower rejects`, async () => {
-    const world = await filled({ nodes: 3 });
+    const world = await clusterWithRecords({ nodes: 3 });
     const { cluster } = world;
     cluster.kill(3);
     cluster.fence(3);
@@ -44,7 +44,7 @@ for (const [field, byte] of Object.entries({
 }
 
 test('only offsets that no replica has are reported and accepted as lost', async () => {
-  const world = await filled();
+  const world = await clusterWithRecords();
   const { cluster } = world;
   for (const [id, offset] of [
     [1, 4],
@@ -72,7 +72,7 @@ test('only offsets that no replica has are reported and accepted as lost', async
 });
 
 test('no loss is accepted while a replica is down, and the finding survives a restart', async () => {
-  const world = await filled();
+  const world = await clusterWithRecords();
   const { cluster } = world;
   await cluster.finish(cluster.nodes.get(1)!.writeCheckpoints());
   cluster.kill(2);
@@ -93,7 +93,7 @@ test('no loss is accepted while a replica is down, and the finding survives a re
 });
 
 test("the loss of an unreplicated log's last batch can be accepted, but not that of a transaction marker", async () => {
-  const world = await filled({ nodes: 1 });
+  const world = await clusterWithRecords({ nodes: 1 });
   await world.flip(1, 58);
   assert.deepEqual(await world.scrub(1), ['58-59 lost']);
   assert.deepEqual(await accept(world, 1, 58, 59), ['58-59 discarded']);
@@ -106,7 +106,7 @@ test("the loss of an unreplicated log's last batch can be accepted, but not that
 });
 
 test('an unrepairable leader hands over to verified replicas, and is rebuilt when possible', async () => {
-  const world = await filled({ isCompacted: true });
+  const world = await clusterWithRecords({ isCompacted: true });
   const { cluster } = world;
   await world.allowRebuilds();
   await world.compact(2);
@@ -130,7 +130,7 @@ test('an unrepairable leader hands over to verified replicas, and is rebuilt whe
 
 test('segments that are compacted or deleted during a scrub are not reported', async () => {
   for (let delayMs = 0; delayMs < 40; delayMs += 5) {
-    const world = await filled({
+    const world = await clusterWithRecords({
       nodes: 1,
       isCompacted: true,
       diskMs: 1,
@@ -154,7 +154,7 @@ test('segments that are compacted or deleted during a scrub are not reported', a
 
 test('the background scrub continues from its checkpoint', async () => {
   const properties = { 'millrace.scrub.interval.ms': '1000', 'millrace.scrub.bytes.per.second': '100000' };
-  const world = await filled({ nodes: 1, properties });
+  const world = await clusterWithRecords({ nodes: 1, properties });
   const { cluster } = world;
   await cluster.until(() => 'scrub-checkpoint' in cluster.disks.get(1)!.contents(), 'a checkpoint');
   assert.ok((await world.ask(1)).pass!.verifiedBytes > 0);

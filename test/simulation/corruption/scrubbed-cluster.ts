@@ -11,7 +11,7 @@ import { cleanTestLog, jobsOver } from '../../support/worlds/cleaning-jobs.ts';
 import { readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../support/worlds/replica-cluster.ts';
 
-interface Choices {
+interface ScrubbedClusterOptions {
   readonly seed?: number;
   readonly nodes?: number;
   readonly diskMs?: number;
@@ -36,7 +36,7 @@ export class ScrubbedCluster {
     deleteRetentionMs = 86_400_000,
     properties,
     ...rest
-  }: Choices = {}): Promise<ScrubbedCluster> {
+  }: ScrubbedClusterOptions = {}): Promise<ScrubbedCluster> {
     const topicConfigs = new Map([
       ['internal.segment.bytes', '900'],
       ['index.interval.bytes', isCompacted ? '0' : '200'],
@@ -140,7 +140,7 @@ export class ScrubbedCluster {
   /** Flips a bit of the batch that begins at `offset`; by default in its first record. */
   async flip(id: number, offset: number, byte = 66): Promise<void> {
     const { path, at } = this.batches(id).find((batch) => batch.offset === offset)!;
-    this.cluster.turnBit(id, path, at + byte);
+    this.cluster.flipBit(id, path, at + byte);
     await this.cluster.settle();
   }
 

@@ -1,6 +1,6 @@
 /** Simulates a day of soak test load: `node test/simulation/day/main.ts [--hours 24] [--seed 1] [--out PATH]`. */
 import { parseArgs } from 'node:util';
-import { judge, saverOf } from '../../../bench/soak/outcome.ts';
+import { reportVerdict, saverOf } from '../../../bench/soak/outcome.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
 const { values } = parseArgs({
@@ -17,4 +17,4 @@ const beats = 1440;
 const save = saverOf(values.out, 'Three simulated nodes under a load of every kind');
 const scenario = await simulateSoak({ seed, forMs, beatMs: Math.max(1000, Math.round(forMs / beats)) });
 save(scenario);
-judge(scenario);
+reportVerdict(scenario);

@@ -4,7 +4,13 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Soak, type Timeline } from '../../../bench/soak/soak.ts';
-import { type Link, lastingNode, nodeIds, type Stage, soakProperties } from '../../../bench/soak/stage.ts';
+import {
+  type Link,
+  lastingNode,
+  nodeIds,
+  type SoakEnvironment,
+  soakProperties,
+} from '../../../bench/soak/soak-environment.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
 import { TierWorld } from '../tier/tier-world.ts';
@@ -78,7 +84,7 @@ function setupOf(world: World, { beatMs, properties }: DayOptions): Setup {
 }
 
 /** The checkers are disabled, because the history that they retain would count as growth. */
-class SimulatedStage implements Stage {
+class SimulatedStage implements SoakEnvironment {
   readonly beatMs: number;
   readonly hasPatterns = false;
   readonly cluster: Cluster;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { complaintsOf, isLongEnough, minBeats, seriesOf } from '../../../bench/soak/stability.ts';
+import { isLongEnough, minBeats, problemsOf, seriesOf } from '../../../bench/soak/stability.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
 test('a soak test runs every task and samples every internal topic, and a long run shows no growth', async () => {
   const beats = byLength(40, minBeats + 180);
   const scenario = await simulateSoak({ seed: 1, beatMs: 1000, forMs: beats * 1000 });
-  assert.deepEqual(complaintsOf(scenario), []);
+  assert.deepEqual(problemsOf(scenario), []);
   assert.equal(isLongEnough(scenario), beats > minBeats);
   const names = seriesOf(scenario).map(({ name }) => name);
   for (const topic of ['__consumer_offsets', '__transaction_state', '__share_group_state']) {

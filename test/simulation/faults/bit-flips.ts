@@ -35,7 +35,7 @@ export class BitFlips {
     const { cluster, random } = this;
     cluster.world.scheduler.after(random.below(200), () => {
       if (cluster.world.isCalm) return;
-      const isReady = cluster.hasData ? cluster.isSettled : cluster.nodes.every(({ isTakingPart }) => isTakingPart);
+      const isReady = cluster.hasData ? cluster.isSettled : cluster.nodes.every(({ hasJoined }) => hasJoined);
       if (isReady) this.flip(pick(random, cluster.nodes));
       this.start();
     });

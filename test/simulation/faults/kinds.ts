@@ -2,8 +2,8 @@ import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 
-type End = () => void;
-type Begin = (cluster: Cluster, random: SeededRandom) => End | null;
+type HealFault = () => void;
+type InjectFault = (cluster: Cluster, random: SeededRandom) => HealFault | null;
 
 function anyNode(cluster: Cluster, random: SeededRandom): SimulatedNode {
   // Prefer the leader, where faults do the most harm.
@@ -18,7 +18,7 @@ function anyUp(cluster: Cluster, random: SeededRandom): SimulatedNode | null {
 }
 
 /** Cuts the links, and returns a function that heals them. */
-export function cutting(cluster: Cluster, links: readonly (readonly [number, number])[]): End {
+export function cutLinks(cluster: Cluster, links: readonly (readonly [number, number])[]): HealFault {
   const { network } = cluster;
   for (const [from, to] of links) network.cut(from, to);
   return () => {
@@ -70,22 +70,22 @@ const begins = {
   },
   'isolated node': (cluster, random) => {
     const node = anyNode(cluster, random);
-    return cutting(cluster, bothWays(pairs([node], cluster.nodes)));
+    return cutLinks(cluster, bothWays(pairs([node], cluster.nodes)));
   },
   partition: (cluster, random) => {
     const left = cluster.nodes.filter(() => random.oneIn(2));
     const right = cluster.nodes.filter((node) => !left.includes(node));
     if (left.length === 0 || right.length === 0) return null;
-    return cutting(cluster, bothWays(pairs(left, right)));
+    return cutLinks(cluster, bothWays(pairs(left, right)));
   },
   'one-way cut': (cluster, random) => {
     const node = anyNode(cluster, random);
     const links = pairs([node], cluster.nodes);
-    return cutting(cluster, random.oneIn(2) ? links : links.map(([from, to]) => [to, from] as const));
+    return cutLinks(cluster, random.oneIn(2) ? links : links.map(([from, to]) => [to, from] as const));
   },
   'partial partition': (cluster, random) => {
     const links = pairs(cluster.nodes, cluster.nodes).filter(() => random.oneIn(4));
-    return links.length === 0 ? null : cutting(cluster, links);
+    return links.length === 0 ? null : cutLinks(cluster, links);
   },
   'clogged links': (cluster, random) => swizzle(cluster, random),
   'slow links': (cluster, random) => {
@@ -127,9 +127,9 @@ const begins = {
     // Flip bits only on a running node, whose receivers validate the data. Recovery would mistake a flip for a torn
     // write.
     if (data === null) return null;
-    disk.rotDue = 1;
+    disk.bitFlipsDue = 1;
     return () => {
-      disk.rotDue = 0;
+      disk.bitFlipsDue = 0;
     };
   },
   'clock drift': (cluster, random) => {
@@ -155,7 +155,7 @@ const begins = {
   'leader cut off as it writes': (cluster) => {
     const { leader } = cluster;
     if (leader === undefined) return null;
-    const heal = cutting(cluster, bothWays(pairs([leader], cluster.nodes)));
+    const heal = cutLinks(cluster, bothWays(pairs([leader], cluster.nodes)));
     cluster.nudge();
     return heal;
   },
@@ -165,12 +165,12 @@ const begins = {
     node.quorum.driver.requestSnapshot();
     return () => {};
   },
-} satisfies Readonly<Record<string, Begin>>;
+} satisfies Readonly<Record<string, InjectFault>>;
 
 const checkIntervalMs = 0.5;
 
 /** The power fails just after a new process has started with data that the earlier one had not flushed. */
-function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: number): End {
+function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: number): HealFault {
   const { world } = cluster;
   let isOver = false;
   const later = (delayMs: number, act: () => void): void => {
@@ -200,7 +200,7 @@ function powerFailureAfterKill(cluster: Cluster, node: SimulatedNode, afterMs: n
 }
 
 /** Blocks a node's links one by one, and unblocks them in a different order. */
-function swizzle(cluster: Cluster, random: SeededRandom): End {
+function swizzle(cluster: Cluster, random: SeededRandom): HealFault {
   const node = anyNode(cluster, random);
   const links = bothWays(pairs([node], cluster.nodes));
   const { network, world } = cluster;
@@ -221,7 +221,7 @@ export type FaultKind = keyof typeof begins;
 export const faultKinds = Object.keys(begins) as readonly FaultKind[];
 
 /** @returns a function that ends the fault, or null if it could not be injected. */
-export function beginFault(kind: FaultKind, cluster: Cluster, pick: number): End | null {
-  const begin: Begin = begins[kind];
+export function beginFault(kind: FaultKind, cluster: Cluster, pick: number): HealFault | null {
+  const begin: InjectFault = begins[kind];
   return begin(cluster, new SeededRandom(pick));
 }

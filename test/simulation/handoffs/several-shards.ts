@@ -255,7 +255,7 @@ export class SeveralShards implements ShardThreads {
 
   #reported(index: number, report: Report): void {
     const publisher = this.#coordinator.publisher();
-    if (report.kind === 'ready') this.#revive(index);
+    if (report.kind === 'ready') this.#restartShard(index);
     else if (report.kind === 'checkpoint') this.#writeCheckpoints(index, report.which);
     else if (report.kind === 'segmentsAdded') publisher.acknowledgeSegments(index, report.number);
     else if (report.kind === 'deltaApplied') {
@@ -272,7 +272,7 @@ export class SeveralShards implements ShardThreads {
     writeCheckpoints().then(() => this.#post(index, { kind: 'checkpointed', which }), environment.failed);
   }
 
-  #revive(index: number): void {
+  #restartShard(index: number): void {
     const { memory, coordinatorEnd } = this.#factory;
     for (let peer = 0; peer < this.#options.maxShards; peer++) {
       if (peer !== index) this.#post(peer, { kind: 'renewLink', link: memory.link(peer, index) });

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import type { Setup } from '../cluster/setup.ts';
 import { dataTopic } from '../workload/records.ts';
-import { Invisibility } from './invisibility.ts';
+import { HandoffTransparency } from './handoff-transparency.ts';
 import { recreatedTopic } from './recreated-topic.ts';
 import { SeveralShards } from './several-shards.ts';
 
@@ -82,7 +82,7 @@ interface Move {
 
 export class SlotMoves {
   /** Only in runs without faults. */
-  readonly invisibility: Invisibility | undefined;
+  readonly invisibility: HandoffTransparency | undefined;
   /** Once set, open replicas are no longer moved, so that they can fall asleep. */
   movesOnlySleeping = false;
   private readonly cluster: Cluster;
@@ -96,7 +96,7 @@ export class SlotMoves {
     this.cluster = cluster;
     this.random = random;
     this.plan = cluster.setup.handoffs!;
-    this.invisibility = this.plan.isFaultless ? new Invisibility(cluster) : undefined;
+    this.invisibility = this.plan.isFaultless ? new HandoffTransparency(cluster) : undefined;
   }
 
   start(): void {

@@ -7,14 +7,14 @@ import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
 import type { ProcessLife } from '../world/process-life.ts';
-import { lookAlikes, type Scene, vanishings } from './episodes.ts';
-import { type LineWorld, SimulatedLine } from './lines.ts';
-import { OnlyTheVanished } from './only-unreachable-hosts.ts';
+import { type EpisodeContext, lookAlikes, vanishings } from './episodes.ts';
+import { type ProbeWorld, SimulatedProbeConnection } from './lines.ts';
+import { OnlyUnreachableHosts } from './only-unreachable-hosts.ts';
 import { ReplacedInTime } from './replaced-in-time.ts';
 
 const defaults = parseBrokerConfig(serverProperties).values;
 const silenceMs = defaults.number('millrace.host.silence.ms');
-const episodes: Readonly<Record<string, (scene: Scene) => () => void>> = { ...vanishings, ...lookAlikes };
+const episodes: Readonly<Record<string, (scene: EpisodeContext) => () => void>> = { ...vanishings, ...lookAlikes };
 /** Long enough for each connection to have a probe acknowledged, and for the last episode's failures to expire. */
 const restMs = 4_500;
 const lookEveryMs = 250;
@@ -43,23 +43,23 @@ export function drawHostSetup(random: SeededRandom, withData: boolean): Setup {
 }
 
 /** The machines of a run with host monitoring: their probe connections, their faults and two checkers. */
-export class Hosts implements LineWorld {
+export class Hosts implements ProbeWorld {
   readonly cluster: Cluster;
   private readonly random: SeededRandom;
-  private readonly onlyTheVanished: OnlyTheVanished;
+  private readonly onlyUnreachableHosts: OnlyUnreachableHosts;
   private readonly replacedInTime: ReplacedInTime;
   private readonly hasFullQueues: boolean;
 
   constructor(cluster: Cluster, random: SeededRandom) {
     this.cluster = cluster;
     this.random = random;
-    this.onlyTheVanished = new OnlyTheVanished(cluster);
+    this.onlyUnreachableHosts = new OnlyUnreachableHosts(cluster);
     this.replacedInTime = new ReplacedInTime(cluster);
     this.hasFullQueues = !random.oneIn(3);
   }
 
   start(): void {
-    this.onlyTheVanished.look();
+    this.onlyUnreachableHosts.look();
     if (this.cluster.setup.hosts?.hasEpisodes === true) this.rest(0);
   }
 
@@ -71,7 +71,8 @@ export class Hosts implements LineWorld {
       logger,
       silenceMs,
       changed,
-      openLine: ({ host }, events) => new SimulatedLine(this, life, Number(host.slice('node'.length)), events),
+      openLine: ({ host }, events) =>
+        new SimulatedProbeConnection(this, life, Number(host.slice('node'.length)), events),
       endpointOf: ({ endpoints }) => endpoints[0],
     });
   }
@@ -83,14 +84,14 @@ export class Hosts implements LineWorld {
   }
 
   lost(from: number, to: number): void {
-    this.onlyTheVanished.lost(from, to);
+    this.onlyUnreachableHosts.lost(from, to);
   }
 
   /** Called when a controller logs that it is fencing a broker. */
   fences(controllerId: number, { brokerId, why }: { readonly brokerId: number; readonly why: string }): void {
     if (why === 'its session has timed out') return;
     this.cluster.world.coverage.count('a broker is fenced early');
-    this.onlyTheVanished.fencedEarly(controllerId, brokerId);
+    this.onlyUnreachableHosts.fencedEarly(controllerId, brokerId);
     this.replacedInTime.fencedEarly(controllerId, brokerId);
   }
 
@@ -99,7 +100,7 @@ export class Hosts implements LineWorld {
     const { world, setup, leadersImage, hasData, isSettled, leader, nodes } = this.cluster;
     if (world.scheduler.nowMs + longestEpisodeMs > setup.faultsMs) return;
     const brokers = [...(leadersImage?.committed.brokers.values() ?? [])];
-    const isServing = nodes.every(({ isTakingPart }) => isTakingPart) && brokers.every(({ fenced }) => !fenced);
+    const isServing = nodes.every(({ hasJoined }) => hasJoined) && brokers.every(({ fenced }) => !fenced);
     const isWell = leader !== undefined && isServing && (!hasData || isSettled);
     if (isWell && restedMs >= restMs) this.play();
     else {

@@ -8,7 +8,7 @@ const maxProbes = 127;
 const connectMs = 5_000;
 
 /** The environment of the simulated probe connections. */
-export interface LineWorld {
+export interface ProbeWorld {
   readonly cluster: Cluster;
   /** Whether the accept queue of a stopped process is full, so that its kernel drops new connections. */
   isQueueFull(nodeId: number): boolean;
@@ -17,8 +17,8 @@ export interface LineWorld {
 }
 
 /** A probe connection between two kernels. It survives while their processes are paused, but not a power failure. */
-export class SimulatedLine implements ProbeConnection {
-  private readonly world: LineWorld;
+export class SimulatedProbeConnection implements ProbeConnection {
+  private readonly world: ProbeWorld;
   private readonly from: ProcessLife;
   private readonly to: number;
   private readonly events: ProbeConnectionEvents;
@@ -31,7 +31,7 @@ export class SimulatedLine implements ProbeConnection {
   private isOver = false;
   private isClosed = false;
 
-  constructor(world: LineWorld, from: ProcessLife, to: number, events: ProbeConnectionEvents) {
+  constructor(world: ProbeWorld, from: ProcessLife, to: number, events: ProbeConnectionEvents) {
     this.world = world;
     this.from = from;
     this.to = to;
@@ -97,7 +97,7 @@ export class SimulatedLine implements ProbeConnection {
     this.acknowledgedMs = this.nowMs;
     life.onDeath(() => this.reply(() => this.end()));
     this.keepAlive();
-    this.tell(() => this.events.opened());
+    this.emit(() => this.events.opened());
   }
 
   private keepAlive(): void {
@@ -120,10 +120,10 @@ export class SimulatedLine implements ProbeConnection {
 
   private end(): void {
     this.isOver = true;
-    this.tell(() => this.events.closed());
+    this.emit(() => this.events.closed());
   }
 
-  private tell(event: () => void): void {
+  private emit(event: () => void): void {
     this.from.enter(() => this.isClosed || event());
   }
 }

@@ -11,7 +11,7 @@ const remembersMs = 4_000;
  * A broker may only be fenced before its session expires if its host is unreachable from the controller and from a
  * majority of the nodes. A paused or slow process is never sufficient.
  */
-export class OnlyTheVanished {
+export class OnlyUnreachableHosts {
   private readonly cluster: Cluster;
   /** The last time that packets failed to get through, for each pair of machines. */
   private readonly failedMs = new Map<string, number>();

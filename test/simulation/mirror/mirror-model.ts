@@ -113,7 +113,7 @@ export class MirrorModel {
   }
 
   /** Whether all replicas are in sync, and their start and end offsets satisfy `isAt`. */
-  isEven(isAt: (index: number, startOffset: number, endOffset: number) => boolean): boolean {
+  hasConverged(isAt: (index: number, startOffset: number, endOffset: number) => boolean): boolean {
     const { states } = this;
     return (
       states.length > 0 &&

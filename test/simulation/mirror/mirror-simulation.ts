@@ -123,16 +123,16 @@ export class MirrorSimulation {
     this.#startHistory();
     this.#moveLeaders(new PartitionMoves(cluster, this.#admin, this.#world.chance()));
     this.#operate().catch((error: unknown) => this.#world.fail(error));
-    await scheduler.run(cluster.setup.faultsMs, () => this.#look());
+    await scheduler.run(cluster.setup.faultsMs, () => this.#observe());
     trace.note('calm from here on');
     this.#world.isCalm = true;
     cluster.heal();
     let evenSinceMs = Number.POSITIVE_INFINITY;
     const isSettled = (): boolean => {
-      evenSinceMs = this.#isEven() ? Math.min(evenSinceMs, scheduler.nowMs) : Number.POSITIVE_INFINITY;
+      evenSinceMs = this.#hasConverged() ? Math.min(evenSinceMs, scheduler.nowMs) : Number.POSITIVE_INFINITY;
       return scheduler.nowMs - evenSinceMs > 2000 && !this.#model!.isSwapping;
     };
-    await scheduler.run(scheduler.nowMs + healingMs, () => this.#look(), isSettled);
+    await scheduler.run(scheduler.nowMs + healingMs, () => this.#observe(), isSettled);
     if (!isSettled()) {
       const reports = Array.from(this.#parts.values(), ({ report }) => report);
       const ends = this.#source.topic.logs.map(({ endOffset }) => endOffset);
@@ -156,7 +156,7 @@ export class MirrorSimulation {
     }).start();
   }
 
-  #look(): void {
+  #observe(): void {
     this.cluster.look();
     for (const node of this.cluster.brokers) {
       if (node.data !== null && this.#parts.get(node)?.life !== node.life)
@@ -171,15 +171,15 @@ export class MirrorSimulation {
     this.#model?.look();
   }
 
-  #isEven(): boolean {
+  #hasConverged(): boolean {
     const model = this.#model;
     if (model === undefined || this.#failoverMs < Number.POSITIVE_INFINITY)
-      return this.#isFailedOver && model!.isEven(() => true);
+      return this.#isFailedOver && model!.hasConverged(() => true);
     const { topic } = this.#source;
     const mirroring = Array.from(this.#parts.values()).reduce((sum, { report }) => sum + (report?.mirroring ?? 0), 0);
     const isAtEnd = (index: number, start: number, end: number): boolean =>
       end === topic.logs[index].endOffset && start >= topic.logs[index].startOffset;
-    return model.original === topic && mirroring === topic.logs.length && model.isEven(isAtEnd);
+    return model.original === topic && mirroring === topic.logs.length && model.hasConverged(isAtEnd);
   }
 
   #moveLeaders(moves: PartitionMoves): void {

@@ -25,7 +25,7 @@ export interface SourceTopic {
   readonly logs: readonly SourceLog[];
 }
 
-interface Asked {
+interface RequestedPartition {
   readonly topicId: string;
   readonly currentLeaderEpoch: number;
   readonly fetchOffset: number;
@@ -90,7 +90,7 @@ export class SourceCluster {
 
   #connect(clock: Clock, node: number): SourceConnection {
     const { generation } = this;
-    const session = new Map<number, Asked>();
+    const session = new Map<number, RequestedPartition>();
     const respond = (key: number, request: object): object => {
       if (key === apiKey.ListOffsets) return this.#listOffsets(node, request as ListOffsetsRequest);
       if (key === apiKey.OffsetForLeaderEpoch) return this.#epochEnds(node, request as OffsetForLeaderEpochRequest);
@@ -131,9 +131,14 @@ export class SourceCluster {
     return { topics: [{ topic, partitions: results }] };
   }
 
-  async #fetch(clock: Clock, node: number, ofConnection: Map<number, Asked>, request: FetchRequest): Promise<object> {
+  async #fetch(
+    clock: Clock,
+    node: number,
+    ofConnection: Map<number, RequestedPartition>,
+    request: FetchRequest,
+  ): Promise<object> {
     const { sessionEpoch = -1, forgottenTopicsData = [] } = request;
-    const session = sessionEpoch < 0 ? new Map<number, Asked>() : ofConnection;
+    const session = sessionEpoch < 0 ? new Map<number, RequestedPartition>() : ofConnection;
     const nothing = { errorCode: 0, throttleTimeMs: 0, sessionId: sessionEpoch < 0 ? 0 : 1, responses: [] };
     if (sessionEpoch > 0 && this.#random.oneIn(50))
       return { ...nothing, errorCode: errorCode.FETCH_SESSION_ID_NOT_FOUND };
@@ -166,7 +171,12 @@ export class SourceCluster {
   }
 
   /** The records may end with a partial batch. */
-  #read(node: number, partitionIndex: number, { topicId, currentLeaderEpoch, fetchOffset }: Asked, maxBytes: number) {
+  #read(
+    node: number,
+    partitionIndex: number,
+    { topicId, currentLeaderEpoch, fetchOffset }: RequestedPartition,
+    maxBytes: number,
+  ) {
     const { startOffset, endOffset, batches } = this.topic.logs[partitionIndex];
     let code = this.#errorOf(node, partitionIndex, currentLeaderEpoch);
     if (topicId !== zeroUuid && topicId !== this.topic.id) code = errorCode.UNKNOWN_TOPIC_ID;

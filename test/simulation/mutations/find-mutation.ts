@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Mutation } from './list.ts';
 
-export interface Found {
+export interface MutationResult {
   readonly mutation: Mutation;
   /** The number of seeds needed to detect the mutation, or null if none did. */
   readonly seeds: number | null;
@@ -16,7 +16,7 @@ const register = fileURLToPath(new URL('register.ts', import.meta.url));
 const run = fileURLToPath(new URL('../run.ts', import.meta.url));
 
 /** Runs seeds against the mutated code in a child process until one fails. Throws if they cannot run at all. */
-export async function findMutation(mutation: Mutation): Promise<Found> {
+export async function findMutation(mutation: Mutation): Promise<MutationResult> {
   const kind = kindOf(mutation);
   const parameters = ['--import', register, run, '--first', ...kind, '--seeds', `1..${mutation.seeds}`];
   const child = spawn(process.execPath, parameters, { env: { ...process.env, MILLRACE_MUTATION: mutation.name } });

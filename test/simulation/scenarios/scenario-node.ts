@@ -26,7 +26,7 @@ import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { noShareState } from '../../support/worlds/no-share-state.ts';
 import { partitionState } from '../../support/worlds/partition-state.ts';
 import { dataTopic } from '../workload/records.ts';
-import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
+import { type ClockSkew, NodeClock } from '../world/node-clock.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
 import { ScenarioExchange } from './scenario-exchange.ts';
@@ -116,7 +116,7 @@ export class ScenarioNode {
   readonly #markers: MarkerWriter;
   #unsubmitted: { submit(): void }[] = [];
 
-  constructor(options: ScenarioNodeOptions, lifeNumber: number, time: TimeOfNode) {
+  constructor(options: ScenarioNodeOptions, lifeNumber: number, time: ClockSkew) {
     const { id, world, random, partitions, callBroker, takeProducerIds } = options;
     this.#options = options;
     this.id = id;

@@ -10,9 +10,9 @@ import { type ClientResponse, offsetFetchOf, offsetFetchVersion } from '../workl
 import { keyTypes, responseMs } from '../workload/process-connections.ts';
 import { dataTopic } from '../workload/records.ts';
 import { storedId } from '../workload/stored-ids.ts';
-import type { ClientWays, TransactionWorld } from '../workload/transaction-world.ts';
+import type { ClientAccess, TransactionWorld } from '../workload/transaction-world.ts';
 import { Transactions, transactionalIdOf } from '../workload/transactions.ts';
-import { NodeClock, type TimeOfNode } from '../world/node-clock.ts';
+import { type ClockSkew, NodeClock } from '../world/node-clock.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import type { World } from '../world/world.ts';
 import { bodyOf, ScenarioNetwork } from './scenario-network.ts';
@@ -27,7 +27,7 @@ const settlingMs = 800;
  * would end the next transaction, as in Apache Kafka (KIP-890).
  */
 const produceWaitMs = 250;
-const clientTime: TimeOfNode = { rate: 1, wallOffsetMs: 0 };
+const clientTime: ClockSkew = { rate: 1, wallOffsetMs: 0 };
 
 /**
  * A short transaction scenario on three nodes. It runs the engine's handlers, coordinators, markers and producer state
@@ -41,7 +41,7 @@ export class Scenario implements TransactionWorld {
   readonly #network: ScenarioNetwork;
   readonly #partitions: readonly SharedPartition[];
   readonly #nodes = new Map<number, ScenarioNode>();
-  readonly #times = new Map<number, TimeOfNode>();
+  readonly #times = new Map<number, ClockSkew>();
   readonly #transactions: Transactions;
   #lives = 0;
   #nextProducerId = 1_000n;
@@ -232,7 +232,7 @@ export class Scenario implements TransactionWorld {
 
   // The interface for clients
 
-  ways(life: ProcessLife, random: SeededRandom, _clientId: string, groupId: string): ClientWays {
+  ways(life: ProcessLife, random: SeededRandom, _clientId: string, groupId: string): ClientAccess {
     const clock = new NodeClock(this.world.scheduler, life, clientTime);
     const sleep = (delayMs: number): Promise<void> => new Promise((resolve) => void clock.schedule(delayMs, resolve));
     const send = <Response>(
@@ -270,9 +270,9 @@ export class Scenario implements TransactionWorld {
 
   #groupWay(
     groupId: string,
-    send: ClientWays['connections']['send'],
-    findCoordinator: ClientWays['connections']['findCoordinator'],
-  ): ClientWays['group'] {
+    send: ClientAccess['connections']['send'],
+    findCoordinator: ClientAccess['connections']['findCoordinator'],
+  ): ClientAccess['group'] {
     const index = partitionOfGroup(groupId, this.setup.groupPartitions);
     const partition = this.#find(offsetsTopic, index);
     const way = {
@@ -316,17 +316,17 @@ export class Scenario implements TransactionWorld {
   }
 }
 
-interface Scene {
+interface FaultContext {
   readonly random: SeededRandom;
   readonly network: ScenarioNetwork;
   readonly partition: SharedPartition;
   readonly node: ScenarioNode;
-  readonly time: TimeOfNode;
+  readonly time: ClockSkew;
   readonly scenario: Scenario;
 }
 
 /** Each fault starts immediately, and returns a function that ends it. */
-const faults: readonly (readonly [name: string, begin: (scene: Scene) => () => void])[] = [
+const faults: readonly (readonly [name: string, begin: (scene: FaultContext) => () => void])[] = [
   [
     'a node ends',
     ({ scenario, node }) => {

@@ -36,7 +36,7 @@ export class TierWorld {
   private readonly spreadMs: number;
   private readonly faultOneIn: number;
   private readonly killOneIn: number;
-  private goneUntilMs = 0;
+  private unavailableUntilMs = 0;
   private readonly topic = new MemoryMetadataTopic(() => this.committedImageOffset());
 
   constructor(cluster: Cluster, random: SeededRandom, mayKill: boolean) {
@@ -123,8 +123,8 @@ export class TierWorld {
     const { random } = this;
     const { nowMs } = this.cluster.world.scheduler;
     if (!this.isFaulty) return null;
-    if (random.oneIn(20 * this.faultOneIn)) this.goneUntilMs = nowMs + random.below(2000);
-    if (nowMs < this.goneUntilMs) return 'unreachable';
+    if (random.oneIn(20 * this.faultOneIn)) this.unavailableUntilMs = nowMs + random.below(2000);
+    if (nowMs < this.unavailableUntilMs) return 'unreachable';
     if (!random.oneIn(this.faultOneIn)) return null;
     if (call === 'put' && random.oneIn(3)) return 'forget';
     return random.oneIn(2) ? 'lost-response' : failures[random.below(failures.length)]!;

@@ -72,7 +72,7 @@ export class Tiering {
   async finish(look: () => void): Promise<void> {
     const { scheduler } = this.cluster.world;
     this.isOver = true;
-    await this.until(look, () => this.whatIsAmiss());
+    await this.until(look, () => this.describeProblems());
     const invisibility = this.cluster.world.handoffs?.invisibility;
     if (invisibility !== undefined) invisibility.isOver = true;
     this.world.isStillFaulty = true;
@@ -83,7 +83,7 @@ export class Tiering {
       const { leader, hasTopic } = this.cluster;
       if (hasTopic) this.admin.ask(leader!.id, apiKey.DeleteTopics, 6, request, () => {});
       const { size } = this.world.bucket.contents;
-      return this.whatIsAmiss() ?? (size > 0 ? `${size} objects of the deleted topic are left` : null);
+      return this.describeProblems() ?? (size > 0 ? `${size} objects of the deleted topic are left` : null);
     });
   }
 
@@ -96,7 +96,7 @@ export class Tiering {
     }
   }
 
-  private whatIsAmiss(): string | null {
+  private describeProblems(): string | null {
     const { bucket } = this.world;
     const store = new AivenLayout(bucket);
     const segments = [...this.world.catalog().partitions()].flatMap((partition) => partition.segments);

@@ -1,7 +1,7 @@
 import { encodeConsumerProtocolSubscription } from '../../../engine/protocol/generated/consumer-protocol-subscription.js';
 import type { JoinGroupResponse } from '../../../engine/protocol/generated/join-group-response.js';
 import { Writer } from '../../../engine/protocol/writer.ts';
-import { type Assignment, lastingNameOf } from '../checkers/group-events.ts';
+import { type Assignment, stableIdOf } from '../checkers/group-events.ts';
 import { dataTopic } from './records.ts';
 
 /** Members send real consumer subscription metadata, so that brokers know their topics. */
@@ -16,7 +16,7 @@ function subscriptionTo(topic: string): Uint8Array {
 
 /** Assigns the partitions round-robin. */
 export function assign(serial: number, { memberId, members }: JoinGroupResponse, partitionCount: number): Assignment {
-  const names = members.map((member) => lastingNameOf({ ...member, instanceId: member.groupInstanceId }));
+  const names = members.map((member) => stableIdOf({ ...member, instanceId: member.groupInstanceId }));
   const partitions = new Map(names.map((name): [string, number[]] => [name, []]));
   for (let partition = 0; partition < partitionCount; partition++) {
     partitions.get(names[(serial + partition) % names.length]!)!.push(partition);
@@ -30,7 +30,7 @@ export function* assignmentBytes(
   { members }: JoinGroupResponse,
 ): IterableIterator<{ readonly memberId: string; readonly assignment: Uint8Array }> {
   for (const { memberId, groupInstanceId } of members) {
-    const own = partitions.get(lastingNameOf({ memberId, instanceId: groupInstanceId }));
+    const own = partitions.get(stableIdOf({ memberId, instanceId: groupInstanceId }));
     yield { memberId, assignment: new TextEncoder().encode([serial, ...own!].join(' ')) };
   }
 }

@@ -31,10 +31,10 @@ export class ClassicConsumerProcess extends ClassicMember {
     await this.client.find();
     while (!this.isOver) {
       if (this.generation < 0) await this.#join();
-      else if (this.isLeaving) await this.sayGoodbye();
+      else if (this.isLeaving) await this.sendLeaveGroup();
       else {
         await this.client.sleep(20 + random.below(300));
-        this.#refused(this.#owned.length > 0 && !random.oneIn(3) ? await this.#commit() : await this.heartbeat());
+        this.#handleError(this.#owned.length > 0 && !random.oneIn(3) ? await this.#commit() : await this.heartbeat());
       }
       if (this.generation < 0) await this.client.find();
     }
@@ -49,7 +49,7 @@ export class ClassicConsumerProcess extends ClassicMember {
     const message = { ...this.identity, ...times, protocolType: 'consumer', protocols, reason: null };
     const { response } = await this.client.ask<JoinGroupResponse>(apiKey.JoinGroup, 9, message, responseMs);
     if (response?.errorCode === errorCode.MEMBER_ID_REQUIRED) this.memberId = response.memberId;
-    else if (response === null || response.errorCode !== 0) this.#refused(response?.errorCode ?? null);
+    else if (response === null || response.errorCode !== 0) this.#handleError(response?.errorCode ?? null);
     else {
       this.memberId = response.memberId;
       await this.#sync(response);
@@ -71,14 +71,14 @@ export class ClassicConsumerProcess extends ClassicMember {
     const message = { ...this.identity, generationId, protocolType: 'consumer', protocolName, assignments };
     const { response } = await this.client.ask<SyncGroupResponse>(apiKey.SyncGroup, 5, message, responseMs);
     if (response === null || response.errorCode !== 0) {
-      this.#refused(response?.errorCode ?? null);
+      this.#handleError(response?.errorCode ?? null);
       return;
     }
     this.generation = generationId;
     this.#generationBefore = generationId;
     this.#owns(partitionsIn(response.assignment));
     this.options.cluster.world.coverage.count('a classic member of a migrating group has its assignment');
-    if (this.#owned.length > 0) this.#refused(await this.client.readOffsets(this.#owned));
+    if (this.#owned.length > 0) this.#handleError(await this.client.readOffsets(this.#owned));
   }
 
   /** Assigns the partitions round-robin. */
@@ -101,7 +101,7 @@ export class ClassicConsumerProcess extends ClassicMember {
   }
 
   /** Rejoins after an error, with a new member ID if the old one is unknown. */
-  #refused(code: number | null): void {
+  #handleError(code: number | null): void {
     switch (code) {
       case 0:
       case errorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -9,7 +9,7 @@ import { PartitionLeaders } from './partition-leaders.ts';
 import { ProcessConnections } from './process-connections.ts';
 import { PartitionMoves } from './reassignments.ts';
 import { storeId } from './stored-ids.ts';
-import type { ClientWays, TransactionWorld } from './transaction-world.ts';
+import type { ClientAccess, TransactionWorld } from './transaction-world.ts';
 
 /** Only this client ID may write to internal topics. */
 const adminClientId = '__admin_client';
@@ -36,7 +36,7 @@ export function transactionWorldOf(cluster: Cluster, client: AdminClient): Trans
   return {
     world,
     setup,
-    ways: (life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientWays => ({
+    ways: (life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientAccess => ({
       connections: new ProcessConnections(cluster, life, random, clientId),
       leaders: new PartitionLeaders(cluster, random),
       group: new GroupClient(cluster, life, random, groupId, clientId),

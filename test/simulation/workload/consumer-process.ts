@@ -30,9 +30,9 @@ export class ConsumerProcess extends MemberProcess {
   /** The topic ID from the coordinator's assignment. */
   #topicId = '';
   /** Whether the next heartbeat must include all fields. */
-  #isNews = true;
+  #sendsAllFields = true;
   /** The partitions revoked since the last heartbeat. */
-  #givenUp: readonly number[] = [];
+  #revoked: readonly number[] = [];
   /** Whether the member also subscribes to a nonexistent topic. */
   #hasMoreTopics = false;
   /** When the last heartbeat that got a response was sent. */
@@ -47,7 +47,7 @@ export class ConsumerProcess extends MemberProcess {
 
   /** The member epoch, or -1 until there is one. */
   get generation(): number {
-    return this.#epoch === joining || this.#isNews ? -1 : this.#epoch;
+    return this.#epoch === joining || this.#sendsAllFields ? -1 : this.#epoch;
   }
 
   async run(): Promise<void> {
@@ -55,16 +55,17 @@ export class ConsumerProcess extends MemberProcess {
     await this.client.find();
     while (!this.isOver) {
       if (this.isLeaving) {
-        await this.#beat(random.oneIn(2) ? leaving.forGood : this.#leavingEpoch);
+        await this.#sendHeartbeat(random.oneIn(2) ? leaving.forGood : this.#leavingEpoch);
         this.end();
         return;
       }
-      const code = await this.#beat(this.#epoch);
-      if (code !== 0) await this.#refused(code);
-      else if (!this.#isNews && this.#owned.length > 0 && !random.oneIn(3)) await this.#refused(await this.#commit());
-      if (this.#givenUp.length > 0) await this.#dawdle();
+      const code = await this.#sendHeartbeat(this.#epoch);
+      if (code !== 0) await this.#handleError(code);
+      else if (!this.#sendsAllFields && this.#owned.length > 0 && !random.oneIn(3))
+        await this.#handleError(await this.#commit());
+      if (this.#revoked.length > 0) await this.#stall();
       else if (!cluster.world.isCalm && random.oneIn(10)) await this.#change();
-      await this.client.sleep(this.#isNews ? 20 : 50 + random.below(300));
+      await this.client.sleep(this.#sendsAllFields ? 20 : 50 + random.below(300));
     }
   }
 
@@ -81,17 +82,17 @@ export class ConsumerProcess extends MemberProcess {
     const { instanceId, random } = this.options;
     if (instanceId !== null || random.oneIn(2)) {
       this.#hasMoreTopics = !this.#hasMoreTopics;
-      this.#isNews = true;
+      this.#sendsAllFields = true;
       return;
     }
-    await this.#beat(leaving.forGood);
+    await this.#sendHeartbeat(leaving.forGood);
     await this.client.sleep(random.below(500));
     this.memberId += '+';
-    this.#joinAgain();
+    this.#rejoin();
   }
 
   /** Delays acknowledging a revocation. Meanwhile, another member may leave or this one may restart. */
-  async #dawdle(): Promise<void> {
+  async #stall(): Promise<void> {
     const { cluster, group, instanceId, random } = this.options;
     const { checkers, coverage, isCalm, scheduler } = cluster.world;
     if (isCalm) return;
@@ -104,23 +105,23 @@ export class ConsumerProcess extends MemberProcess {
     const member = this.#member;
     const owned = this.#owned;
     const heardMs = this.#heardMs;
-    if ((await this.#beat(leaving.forAWhile)) !== 0) return;
+    if ((await this.#sendHeartbeat(leaving.forAWhile)) !== 0) return;
     coverage.count('a member restarts while it gives partitions up');
     checkers.tell((checker) => checker.restarts?.(member, owned, scheduler.nowMs, heardMs + shortestSessionMs));
     await this.client.sleep(random.below(1_000));
     this.memberId += '+';
-    this.#joinAgain();
+    this.#rejoin();
   }
 
-  #joinAgain(): void {
+  #rejoin(): void {
     this.#epoch = joining;
     this.#owned = [];
-    this.#givenUp = [];
-    this.#isNews = true;
+    this.#revoked = [];
+    this.#sendsAllFields = true;
   }
 
   /** @returns the error code of the response, null for no response. */
-  async #beat(memberEpoch: number): Promise<number | null> {
+  async #sendHeartbeat(memberEpoch: number): Promise<number | null> {
     const { cluster, group, instanceId } = this.options;
     const { checkers, scheduler } = cluster.world;
     const sentMs = scheduler.nowMs;
@@ -137,15 +138,15 @@ export class ConsumerProcess extends MemberProcess {
     const { response } = await this.client.ask<ConsumerGroupHeartbeatResponse>(
       apiKey.ConsumerGroupHeartbeat,
       heartbeatVersion,
-      this.#isNews ? { ...message, ...full } : message,
+      this.#sendsAllFields ? { ...message, ...full } : message,
     );
     if (response === null || response.errorCode !== 0) return response?.errorCode ?? null;
     if (memberEpoch < 0) return 0;
     this.#epoch = response.memberEpoch;
-    this.#isNews = false;
+    this.#sendsAllFields = false;
     this.#heardMs = sentMs;
-    const givenUp = this.#givenUp;
-    this.#givenUp = [];
+    const givenUp = this.#revoked;
+    this.#revoked = [];
     const { assignment } = response;
     if (assignment === null) return 0;
     this.#topicId = assignment.topicPartitions[0]?.topicId ?? this.#topicId;
@@ -161,11 +162,11 @@ export class ConsumerProcess extends MemberProcess {
     const { checkers, coverage, scheduler, trace } = cluster.world;
     const isSame = assigned.length === this.#owned.length && assigned.every((each) => this.#owned.includes(each));
     if (isSame) return 0;
-    this.#givenUp = this.#owned.filter((each) => !assigned.includes(each));
-    if (this.#givenUp.length > 0) await this.#commit();
+    this.#revoked = this.#owned.filter((each) => !assigned.includes(each));
+    if (this.#revoked.length > 0) await this.#commit();
     const added = assigned.filter((each) => !this.#owned.includes(each));
     this.#owned = assigned;
-    this.#isNews = true;
+    this.#sendsAllFields = true;
     trace.note(`${this.memberId} has ${assigned} in epoch ${this.#epoch} of ${group.id}`);
     coverage.count('a member of the consumer protocol has its assignment');
     const member = this.#member;
@@ -177,7 +178,7 @@ export class ConsumerProcess extends MemberProcess {
     return commitOffsets(this.options, this.client, this.#member, this.#owned);
   }
 
-  async #refused(code: number | null): Promise<void> {
+  async #handleError(code: number | null): Promise<void> {
     switch (code) {
       case 0:
         return;
@@ -185,7 +186,7 @@ export class ConsumerProcess extends MemberProcess {
       case errorCode.NOT_COORDINATOR:
       case errorCode.COORDINATOR_NOT_AVAILABLE:
         await this.client.find();
-        this.#isNews = true;
+        this.#sendsAllFields = true;
         return;
       case errorCode.COORDINATOR_LOAD_IN_PROGRESS:
       case errorCode.UNKNOWN_TOPIC_OR_PARTITION:
@@ -200,7 +201,7 @@ export class ConsumerProcess extends MemberProcess {
         return;
       default:
         if (!fencing.includes(code)) throw new Error(`${this.memberId} is told ${errorName(code)}`);
-        this.#joinAgain();
+        this.#rejoin();
     }
   }
 }

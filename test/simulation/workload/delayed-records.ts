@@ -19,7 +19,7 @@ export const delayPaths = [
 const wallStartMs = 1_700_000_000_000;
 const longestDelayMs = 3_000;
 
-interface Sent {
+interface SentRecord {
   readonly partition: number;
   /** The earliest delivery time on the simulation's clock, or 0 for a plain record. */
   readonly dueMs: number;
@@ -51,8 +51,8 @@ export class DelayedRecords {
   private readonly random: SeededRandom;
   private readonly leaders: PartitionLeaders;
   /** Brokers use their own clocks, so early delivery cannot be checked if those clocks jump. */
-  private readonly hasTrueClocks: boolean;
-  private readonly sent = new Map<string, Sent>();
+  private readonly hasAccurateClocks: boolean;
+  private readonly sent = new Map<string, SentRecord>();
   private readonly partitions: PartitionModel[];
 
   constructor(cluster: Cluster, random: SeededRandom, hasTrueClocks: boolean) {
@@ -60,7 +60,7 @@ export class DelayedRecords {
     this.client = new DataClient(cluster);
     this.random = random;
     this.leaders = new PartitionLeaders(cluster, random);
-    this.hasTrueClocks = hasTrueClocks;
+    this.hasAccurateClocks = hasTrueClocks;
     this.partitions = Array.from({ length: cluster.setup.dataPartitions }, () => {
       const reading = { ever: new Map(), seen: new Set<string>(), nextRead: 0, isReading: false, highWatermark: -1 };
       return { ...reading, nextSequence: 0, isInsisting: false };
@@ -111,7 +111,7 @@ export class DelayedRecords {
     const dueMs = afterMs === 0 ? 0 : Math.floor(this.cluster.world.scheduler.nowMs) + afterMs;
     this.sent.set(value, { partition, dueMs, offset: null, leader: -1 });
     if (afterMs === 0) return { value };
-    if (this.hasTrueClocks && random.oneIn(2)) return { value, afterMs };
+    if (this.hasAccurateClocks && random.oneIn(2)) return { value, afterMs };
     return { value, headers: [['millrace.deliver-at', String(wallStartMs + dueMs)]] };
   }
 
@@ -142,12 +142,12 @@ export class DelayedRecords {
     if (before !== undefined && before.offset !== offset) {
       throw new InvariantViolated('no delayed record comes twice', `${value} is at ${before.offset} and ${offset}`);
     }
-    const isCopy = sentOffsetOf(record) !== offset;
-    const cameMs = isCopy ? Math.min(scheduler.nowMs, timestampMs - wallStartMs) : scheduler.nowMs;
-    if (this.hasTrueClocks && cameMs < sent.dueMs) {
+    const isRestoredOrMirrored = sentOffsetOf(record) !== offset;
+    const cameMs = isRestoredOrMirrored ? Math.min(scheduler.nowMs, timestampMs - wallStartMs) : scheduler.nowMs;
+    if (this.hasAccurateClocks && cameMs < sent.dueMs) {
       throw new InvariantViolated('no delayed record comes early', `${value} at ${cameMs}, due at ${sent.dueMs}`);
     }
-    if (isCopy && before === undefined) {
+    if (isRestoredOrMirrored && before === undefined) {
       coverage.count('a delayed record is delivered');
       if (sent.leader >= 0 && sent.leader !== leader) coverage.count('a delayed record is delivered by another leader');
     }
@@ -188,7 +188,7 @@ export class DelayedRecords {
 
   /** Returns the values that were acknowledged or read earlier, but not seen in the current pass. */
   private missing(): string[] {
-    const isMissing = ([value, { partition, offset }]: [string, Sent]): boolean => {
+    const isMissing = ([value, { partition, offset }]: [string, SentRecord]): boolean => {
       const { ever, seen } = this.partitions[partition]!;
       return (offset !== null || ever.has(value)) && !seen.has(value);
     };

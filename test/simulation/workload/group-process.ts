@@ -30,7 +30,7 @@ export class GroupProcess extends ClassicMember {
     await this.client.find();
     while (!this.isOver) {
       if (this.generation < 0) await this.#join();
-      else if (this.isLeaving) await this.sayGoodbye();
+      else if (this.isLeaving) await this.sendLeaveGroup();
       else await this.#work();
     }
   }
@@ -51,7 +51,7 @@ export class GroupProcess extends ClassicMember {
       joinResponseMs,
     );
     if (response?.errorCode === errorCode.MEMBER_ID_REQUIRED) this.memberId = response.memberId;
-    else if (response === null || response.errorCode !== 0) await this.#refused(response?.errorCode ?? null, true);
+    else if (response === null || response.errorCode !== 0) await this.#handleError(response?.errorCode ?? null, true);
     else {
       if (response.memberId !== this.memberId || this.#joinedMs < 0) {
         this.#joinSentMs = sentMs;
@@ -81,7 +81,7 @@ export class GroupProcess extends ClassicMember {
       joinResponseMs,
     );
     if (response === null || response.errorCode !== 0) {
-      await this.#refused(response?.errorCode ?? null, true);
+      await this.#handleError(response?.errorCode ?? null, true);
       return;
     }
     const { serial, partitions } = readAssignment(response.assignment);
@@ -101,18 +101,18 @@ export class GroupProcess extends ClassicMember {
       group.instances.set(instanceId, member);
     }
     const code = await this.client.readOffsets(partitions);
-    if (code !== 0) await this.#refused(code, false);
+    if (code !== 0) await this.#handleError(code, false);
   }
 
   async #work(): Promise<void> {
     const { random } = this.options;
     await this.client.sleep(20 + random.below(400));
     const isCommitting = this.#partitions.length > 0 && !random.oneIn(3);
-    const code = isCommitting ? await this.#commit() : await this.#beat();
-    if (code !== 0) await this.#refused(code, false);
+    const code = isCommitting ? await this.#commit() : await this.#sendHeartbeat();
+    if (code !== 0) await this.#handleError(code, false);
   }
 
-  async #beat(): Promise<number | null> {
+  async #sendHeartbeat(): Promise<number | null> {
     const code = await this.heartbeat();
     // Commit the consumed offsets before revoking the partitions.
     if (code === errorCode.REBALANCE_IN_PROGRESS && this.#partitions.length > 0) await this.#commit();
@@ -124,7 +124,7 @@ export class GroupProcess extends ClassicMember {
   }
 
   /** Handles an error as a real consumer would. */
-  async #refused(code: number | null, isRebalancing: boolean): Promise<void> {
+  async #handleError(code: number | null, isRebalancing: boolean): Promise<void> {
     const { cluster, random, group } = this.options;
     switch (code) {
       case null:

@@ -14,7 +14,7 @@ import { StreamsProcess } from './streams-process.ts';
 /** Lower numbers belong to other clients on the same machine. */
 const firstLife = 10;
 
-interface Place {
+interface MemberSlot {
   readonly group: GroupModel;
   readonly instanceId: string | null;
   /** The current process. Earlier ones may still be running, unaware that they have been replaced. */
@@ -27,7 +27,7 @@ export class Groups {
   readonly #random: SeededRandom;
   readonly #moves: PartitionMoves;
   readonly #groups: readonly GroupModel[];
-  readonly #places: readonly Place[];
+  readonly #slots: readonly MemberSlot[];
   /** Members of these groups use the consumer protocol. */
   readonly #newProtocol: ReadonlySet<GroupModel>;
   readonly #processes = new Set<MemberProcess>();
@@ -46,16 +46,16 @@ export class Groups {
     const chosen = new SeededRandom(cluster.world.seed);
     this.#newProtocol = new Set(this.#groups.filter(() => areStreams || chosen.oneIn(3)));
     for (const group of this.#newProtocol) group.isMigrating = !areStreams && chosen.oneIn(2);
-    this.#places = this.#groups.flatMap((group) =>
-      Array.from({ length: 2 + random.below(3) }, (_, index): Place => {
+    this.#slots = this.#groups.flatMap((group) =>
+      Array.from({ length: 2 + random.below(3) }, (_, index): MemberSlot => {
         return { group, instanceId: random.oneIn(3) ? `instance${index}` : null, process: null };
       }),
     );
   }
 
   start(): void {
-    if (this.#places.length === 0) return;
-    for (const place of this.#places) this.#begin(place);
+    if (this.#slots.length === 0) return;
+    for (const place of this.#slots) this.#begin(place);
     this.#next();
   }
 
@@ -64,7 +64,7 @@ export class Groups {
     world.scheduler.after(this.#random.below(3_000), () => {
       if (world.isCalm) return;
       if (this.#random.oneIn(3)) this.#moveCoordinator();
-      else this.#disturb(this.#places[this.#random.below(this.#places.length)]!);
+      else this.#disturb(this.#slots[this.#random.below(this.#slots.length)]!);
       this.#next();
     });
   }
@@ -74,7 +74,7 @@ export class Groups {
     this.#moves.act(offsetsTopic, this.#random.below(this.#cluster.setup.groupPartitions));
   }
 
-  #disturb(place: Place): void {
+  #disturb(place: MemberSlot): void {
     const { process } = place;
     const { trace, scheduler } = this.#cluster.world;
     if (process === null || process.isOver) {
@@ -92,7 +92,7 @@ export class Groups {
     } else this.#begin(place);
   }
 
-  #begin(place: Place): void {
+  #begin(place: MemberSlot): void {
     const { group, instanceId } = place;
     const number = ++this.#lives;
     const isClassic = group.isMigrating && instanceId === null && this.#random.oneIn(2);
@@ -117,14 +117,14 @@ export class Groups {
   }
 
   /** A departing static member may join late, fence the process started for the calm phase, and then leave. */
-  #ended(process: MemberProcess, place: Place): void {
+  #ended(process: MemberProcess, place: MemberSlot): void {
     const hasTakenPlace = place.instanceId !== null && process.isLeaving && place.process?.isOver === true;
     if (this.#cluster.world.isCalm && hasTakenPlace) this.#begin(place);
   }
 
   /** In the consumer protocol, a process keeps its instance id as long as it lives. */
-  #endDoubles(): void {
-    const current = new Set(this.#places.map(({ process }) => process));
+  #stopDuplicates(): void {
+    const current = new Set(this.#slots.map(({ process }) => process));
     for (const process of this.#processes) {
       if (!current.has(process) && this.#newProtocol.has(process.options.group)) process.end();
     }
@@ -132,8 +132,8 @@ export class Groups {
 
   /** Stops membership changes, and ensures that every member slot has a running process. */
   calm(): void {
-    this.#endDoubles();
-    for (const place of this.#places) {
+    this.#stopDuplicates();
+    for (const place of this.#slots) {
       if (place.process?.options.life.isPaused === true) place.process.options.life.resume();
       if (place.process === null || place.process.isOver || place.process.isLeaving) this.#begin(place);
     }
@@ -159,7 +159,7 @@ export class Groups {
   /** Kills all members and moves a coordinator, whose successor must then have the committed offsets. */
   stop(): void {
     for (const process of this.#processes) process.end();
-    if (this.#places.length > 0) this.#moveCoordinator();
+    if (this.#slots.length > 0) this.#moveCoordinator();
   }
 
   /** Fetches all committed offsets once more for the checkers. */

@@ -17,7 +17,7 @@ export const sleepPaths = [
 const lookEveryMs = 100;
 const waitTimeoutMs = 60_000;
 
-interface Seen {
+interface ReplicaState {
   readonly isOpen: boolean;
   readonly leads: boolean;
   readonly isInSync: boolean;
@@ -28,22 +28,22 @@ export class IdlePeriods {
   private readonly cluster: Cluster;
   private readonly random: SeededRandom;
   /** The start and end of each partition's next idle period. */
-  private readonly naps: { fromMs: number; untilMs: number }[];
-  private readonly seen = new Map<string, Seen>();
+  private readonly periods: { fromMs: number; untilMs: number }[];
+  private readonly seen = new Map<string, ReplicaState>();
 
   constructor(cluster: Cluster, random: SeededRandom) {
     this.cluster = cluster;
     this.random = random;
     // Some partitions only get their first record after several faults.
-    this.naps = Array.from({ length: cluster.setup.dataPartitions }, () => ({
+    this.periods = Array.from({ length: cluster.setup.dataPartitions }, () => ({
       fromMs: 0,
       untilMs: random.oneIn(2) ? random.below(cluster.setup.faultsMs) : 0,
     }));
   }
 
-  isNapping(index: number): boolean {
+  isIdle(index: number): boolean {
     const { nowMs } = this.cluster.world.scheduler;
-    const nap = this.naps[index]!;
+    const nap = this.periods[index]!;
     if (nowMs >= nap.untilMs) {
       nap.fromMs = nowMs + 300 + this.random.below(3_000);
       nap.untilMs = nap.fromMs + 1_500 + this.random.below(2_500);
@@ -54,7 +54,7 @@ export class IdlePeriods {
   watch(): void {
     for (const node of this.cluster.brokers) {
       for (const topic of [dataTopic, uncleanTopic]) {
-        for (let index = 0; index < Math.max(2, this.naps.length); index++) this.look(node, topic, index);
+        for (let index = 0; index < Math.max(2, this.periods.length); index++) this.observe(node, topic, index);
       }
     }
     this.cluster.world.scheduler.after(lookEveryMs, () => this.watch());
@@ -67,7 +67,7 @@ export class IdlePeriods {
     await scheduler.run(scheduler.nowMs + waitTimeoutMs, look, () => this.whatIsAwake() === null);
     const awake = this.whatIsAwake();
     if (awake !== null) throw new InvariantViolated('idle partitions fall asleep', awake);
-    for (const index of this.naps.keys()) {
+    for (const index of this.periods.keys()) {
       const before = partitions.newest(index)!;
       let code: number | undefined;
       records.produceAt(before.leader, index, (responded) => (code = responded));
@@ -96,7 +96,7 @@ export class IdlePeriods {
     return null;
   }
 
-  private look({ id, data, life }: SimulatedNode, topic: string, index: number): void {
+  private observe({ id, data, life }: SimulatedNode, topic: string, index: number): void {
     const row = data?.rowOf(topic, index) ?? -1;
     if (data === null || row < 0) return;
     const { partitions, runtime } = data.columns;

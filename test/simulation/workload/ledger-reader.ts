@@ -18,15 +18,15 @@ import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { responseMs } from './process-connections.ts';
 import { dataTopic } from './records.ts';
-import type { ClientWays } from './transaction-world.ts';
+import type { ClientAccess } from './transaction-world.ts';
 
 const fetchVersion = 12;
 const fetchWaitMs = 500;
 const pauseMs = 50;
 
 export interface LedgerReaderOptions {
-  readonly connections: ClientWays['connections'];
-  readonly leaders: ClientWays['leaders'];
+  readonly connections: ClientAccess['connections'];
+  readonly leaders: ClientAccess['leaders'];
   readonly isCommitted: boolean;
   /** The first offset for each partition. */
   readonly from: readonly number[];
@@ -43,13 +43,13 @@ export class LedgerReader {
   readonly ends: number[];
   readonly #options: LedgerReaderOptions;
   /** The offsets from each partition's last fetch response. */
-  readonly #told: { lastStableOffset: number; highWatermark: number }[];
+  readonly #reportedOffsets: { lastStableOffset: number; highWatermark: number }[];
 
   constructor(options: LedgerReaderOptions) {
     this.#options = options;
     this.view = options.from.map(() => new Map());
     this.ends = [...options.from];
-    this.#told = options.from.map(() => ({ lastStableOffset: -1, highWatermark: -1 }));
+    this.#reportedOffsets = options.from.map(() => ({ lastStableOffset: -1, highWatermark: -1 }));
   }
 
   /** Reads until the process ends. */
@@ -59,13 +59,13 @@ export class LedgerReader {
 
   /** Whether each partition was read to its end, without an open transaction. */
   get isAtEnd(): boolean {
-    return this.#told.every(({ lastStableOffset, highWatermark }, partition) => {
+    return this.#reportedOffsets.every(({ lastStableOffset, highWatermark }, partition) => {
       return highWatermark >= 0 && lastStableOffset === highWatermark && this.ends[partition] === highWatermark;
     });
   }
 
   whatIsMissing(): string {
-    const states = this.#told.map(({ lastStableOffset, highWatermark }, partition) => {
+    const states = this.#reportedOffsets.map(({ lastStableOffset, highWatermark }, partition) => {
       return `partition ${partition}: at ${this.ends[partition]}, last stable offset ${lastStableOffset} of ${highWatermark}`;
     });
     return states.join('; ');
@@ -95,7 +95,10 @@ export class LedgerReader {
 
   #take(partition: number, data: PartitionData): void {
     const { lastStableOffset, highWatermark, records: bytes } = data;
-    this.#told[partition] = { lastStableOffset: Number(lastStableOffset), highWatermark: Number(highWatermark) };
+    this.#reportedOffsets[partition] = {
+      lastStableOffset: Number(lastStableOffset),
+      highWatermark: Number(highWatermark),
+    };
     if (bytes === null) return;
     const aborted = new AbortedProducers(data.abortedTransactions ?? []);
     const walk = new BatchWalk(bytes);

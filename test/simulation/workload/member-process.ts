@@ -106,7 +106,7 @@ export abstract class ClassicMember extends MemberProcess {
     return response?.errorCode ?? null;
   }
 
-  protected async sayGoodbye(): Promise<void> {
+  protected async sendLeaveGroup(): Promise<void> {
     const { groupId, ...member } = this.identity;
     await this.client.ask(apiKey.LeaveGroup, 5, { groupId, members: [member] });
     this.end();

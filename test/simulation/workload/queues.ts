@@ -94,7 +94,7 @@ export class Queues extends Records {
     super.act(mayProduce);
     if (this.members.length === 0) this.begin();
     else if (!this.cluster.world.isCalm && this.random.oneIn(5)) this.disturb();
-    if (this.cluster.world.scheduler.nowMs >= this.topicComesAtMs) this.readLetters();
+    if (this.cluster.world.scheduler.nowMs >= this.topicComesAtMs) this.readDeadLetters();
   }
 
   override get isRead(): boolean {
@@ -148,7 +148,7 @@ export class Queues extends Records {
     }
   }
 
-  private readLetters(): void {
+  private readDeadLetters(): void {
     const { leader, leadersImage: image, world } = this.cluster;
     if (leader === undefined || image === undefined || this.isReading) return;
     const topic = topicOf(image, deadLetterTopic);

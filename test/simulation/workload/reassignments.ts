@@ -25,7 +25,7 @@ export class PartitionMoves {
     const topic = image === undefined ? undefined : topicOf(image, name);
     const state = topic === undefined ? undefined : image?.committed.partitions(topic)?.get(partitionIndex);
     if (leader === undefined || state === undefined) return;
-    const replicas = this.#random.oneIn(4) ? this.#others(state.replicas) : this.#turned(state.replicas);
+    const replicas = this.#random.oneIn(4) ? this.#others(state.replicas) : this.#rotated(state.replicas);
     const topics = [{ name, partitions: [{ partitionIndex, replicas }] }];
     this.#cluster.world.trace.note(`${name}-${partitionIndex} is to lie on ${replicas}`);
     this.#client.ask(leader.id, apiKey.AlterPartitionReassignments, 1, { timeoutMs, topics }, () => {
@@ -36,7 +36,7 @@ export class PartitionMoves {
   }
 
   /** Rotates the replicas, so that a different one is the preferred leader. */
-  #turned(replicas: readonly number[]): number[] {
+  #rotated(replicas: readonly number[]): number[] {
     const by = 1 + this.#random.below(Math.max(1, replicas.length - 1));
     return replicas.map((_, index) => replicas[(index + by) % replicas.length]!);
   }

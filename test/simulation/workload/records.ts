@@ -82,7 +82,7 @@ export class Records {
     const chosen = this.#partitions[index]!;
     if (mayProduce && !this.isLeftAlone(index)) {
       this.#produce(index, chosen);
-      if (!chosen.isInsisting) this.#insist(index, chosen);
+      if (!chosen.isInsisting) this.#produceWithRetries(index, chosen);
     }
     for (const [each, model] of this.#partitions.entries()) {
       if (!model.isReading && !(mayProduce && this.isLeftAlone(each))) this.#read(each, model);
@@ -105,7 +105,7 @@ export class Records {
   }
 
   /** Sends a batch, and retries until it is acknowledged. */
-  #insist(index: number, model: PartitionModel): void {
+  #produceWithRetries(index: number, model: PartitionModel): void {
     const { scheduler, leaders } = this.#cluster.world;
     const values = this.#newValues();
     const records = batchOf(values, index, model.nextSequence);

@@ -55,10 +55,10 @@ export class ShareProcess {
   }
 
   async run(): Promise<void> {
-    await Promise.all([this.stayMember(), this.consume()]);
+    await Promise.all([this.heartbeatLoop(), this.consume()]);
   }
 
-  private async stayMember(): Promise<never> {
+  private async heartbeatLoop(): Promise<never> {
     const connections = new ProcessConnections(this.cluster, this.life, this.random, this.memberId);
     for (let memberEpoch = 0, coordinator = -1; ; await connections.sleep(300)) {
       if (coordinator === -1) coordinator = await connections.findCoordinator(keyTypes.group, shareGroup);
@@ -91,7 +91,9 @@ export class ShareProcess {
     const session = this.sessions.get(node) ?? { epoch: 0, locks: [], forgotten: [] };
     const { locks } = session;
     const isClosing = session.epoch > 0 && random.oneIn(30);
-    const types = new Map(locks.filter(() => isCalm || !random.oneIn(8)).map((lock) => [lock, this.judge(lock)]));
+    const types = new Map(
+      locks.filter(() => isCalm || !random.oneIn(8)).map((lock) => [lock, this.acknowledgeTypeFor(lock)]),
+    );
     const named = [...new Set([...partitions, ...locks.map(({ partition }) => partition)])];
     const request = {
       groupId: shareGroup,
@@ -149,7 +151,7 @@ export class ShareProcess {
     }
   }
 
-  private judge(lock: Lock): number {
+  private acknowledgeTypeFor(lock: Lock): number {
     if (lock.offset % 13 === 5 || this.random.oneIn(8)) return release;
     if (lock.offset % 17 === 3) return reject;
     this.ledger.handled(lock);

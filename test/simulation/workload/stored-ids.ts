@@ -11,7 +11,7 @@ import { checksum } from '../../../native-bindings/checksum.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { lastEpoch } from '../../support/samples/stored-epochs.ts';
 import { keyTypes } from './process-connections.ts';
-import type { ClientWays } from './transaction-world.ts';
+import type { ClientAccess } from './transaction-world.ts';
 
 const nowMs = 1_700_000_000_000;
 const versions = { initProducerId: 4, produce: 12 } as const;
@@ -34,7 +34,7 @@ export function storedId(
  * @returns false if the outcome is unknown. The record may then still arrive, so the ID must not be used.
  */
 export async function storeId(
-  { connections }: Pick<ClientWays, 'connections'>,
+  { connections }: Pick<ClientAccess, 'connections'>,
   random: SeededRandom,
   transactionalId: string,
   partitionCount: number,

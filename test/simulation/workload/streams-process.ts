@@ -2,7 +2,7 @@ import { inRole, isSameMap, partitionOf, subtopologyOf } from '../../../engine/g
 import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
 import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
 import type { StreamsGroupHeartbeatResponse } from '../../../engine/protocol/generated/streams-group-heartbeat-response.js';
-import { type Beat, reading, StreamsThread } from '../../support/clients/streams-threads.ts';
+import { reading, type StreamsHeartbeat, StreamsThread } from '../../support/clients/streams-threads.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { commitOffsets } from './group-commits.ts';
 import { MemberProcess, type ProcessOptions } from './member-process.ts';
@@ -53,7 +53,7 @@ export class StreamsProcess extends MemberProcess {
     const { thread } = this;
     await this.client.find();
     while (!this.isOver && !this.isLeaving) {
-      await this.heed(await this.beat());
+      await this.handleError(await this.sendHeartbeat());
       const partitions = inRole(thread.tasks, 'active').flatMap((task) =>
         subtopologyOf(task) === '0' ? [partitionOf(task)] : [],
       );
@@ -66,12 +66,12 @@ export class StreamsProcess extends MemberProcess {
     this.end();
   }
 
-  private ask(message: Beat) {
+  private ask(message: StreamsHeartbeat) {
     return this.client.ask<StreamsGroupHeartbeatResponse>(apiKey.StreamsGroupHeartbeat, 1, message);
   }
 
   /** @returns the error code of the response, null for no response. */
-  private async beat(): Promise<number | null> {
+  private async sendHeartbeat(): Promise<number | null> {
     const { thread } = this;
     const { random, cluster } = this.options;
     const sentMs = cluster.world.scheduler.nowMs;
@@ -112,7 +112,7 @@ export class StreamsProcess extends MemberProcess {
     }
   }
 
-  private async heed(code: number | null): Promise<void> {
+  private async handleError(code: number | null): Promise<void> {
     switch (code) {
       case 0:
       case errorCode.COORDINATOR_LOAD_IN_PROGRESS:

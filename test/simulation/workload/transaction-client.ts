@@ -12,7 +12,7 @@ import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import { keyTypes } from './process-connections.ts';
 import { dataTopic } from './records.ts';
-import type { ClientWays, TransactionWorld } from './transaction-world.ts';
+import type { ClientAccess, TransactionWorld } from './transaction-world.ts';
 
 /** The outcome of a request. `code` is null if the client gave up without a response. */
 export interface Outcome {
@@ -75,10 +75,10 @@ export class TransactionClient {
   hasAskedDeposed = false;
   /** The coordinator term when that request was sent, or -1 if it is unknown or belonged to another node. */
   askedTerm = -1;
-  readonly connections: ClientWays['connections'];
-  readonly #leaders: ClientWays['leaders'];
+  readonly connections: ClientAccess['connections'];
+  readonly #leaders: ClientAccess['leaders'];
   readonly #options: TransactionClientOptions;
-  readonly #group: ClientWays['group'];
+  readonly #group: ClientAccess['group'];
   readonly #groupId: string;
   readonly #sequences = new Map<number, number>();
   #coordinator = -1;
@@ -105,15 +105,15 @@ export class TransactionClient {
     const message = { ...identity, transactionTimeoutMs: timeoutMs() };
     // Find the coordinator first, so that a request that was never sent does not count as in doubt.
     if (this.#coordinator < 0) await this.#find();
-    const { code, isInDoubt, response } = await this.#insist(
+    const { code, isInDoubt, response } = await this.#withRetries(
       () => this.#ask<InitProducerIdResponse>(apiKey.InitProducerId, versions.initProducerId, message),
       ({ errorCode: found }) => found,
     );
-    if (code === 0 && response !== null) this.#become(response);
+    if (code === 0 && response !== null) this.#setIdentity(response);
     return { code, isInDoubt };
   }
 
-  #become({ producerId, producerEpoch }: { readonly producerId: bigint; readonly producerEpoch: number }): void {
+  #setIdentity({ producerId, producerEpoch }: { readonly producerId: bigint; readonly producerEpoch: number }): void {
     if (producerId !== this.producerId || producerEpoch !== this.epoch) this.#sequences.clear();
     if (this.producerId >= 0n && producerId !== this.producerId) {
       this.#options.env.world.coverage.count('the epochs of a producer id are used up');
@@ -131,7 +131,7 @@ export class TransactionClient {
       v3AndBelowProducerEpoch: producerEpoch,
       v3AndBelowTopics: [{ name: dataTopic, partitions }],
     };
-    const { code } = await this.#insist(
+    const { code } = await this.#withRetries(
       () => this.#ask<AddPartitionsToTxnResponse>(apiKey.AddPartitionsToTxn, versions.addPartitions, message),
       ({ resultsByTopicV3AndBelow: [topic] }) => {
         const codes = topic!.resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode);
@@ -182,7 +182,7 @@ export class TransactionClient {
     const groupId = this.#groupId;
     if (!isNew) {
       const message = { ...this.#identity, groupId };
-      const added = await this.#insist(
+      const added = await this.#withRetries(
         () => this.#ask<AddOffsetsToTxnResponse>(apiKey.AddOffsetsToTxn, versions.addOffsets, message),
         ({ errorCode: found }) => found,
       );
@@ -191,7 +191,7 @@ export class TransactionClient {
     const partitions = [{ partitionIndex: 0, committedOffset: BigInt(offset), committedMetadata: '' }];
     const message = { ...this.#identity, groupId, topics: [{ name: dataTopic, partitions }] };
     const version = isNew ? versions.commitOffsets.new : versions.commitOffsets.old;
-    const { code } = await this.#insist(
+    const { code } = await this.#withRetries(
       async () => (await this.#group.ask<TxnOffsetCommitResponse>(apiKey.TxnOffsetCommit, version, message)).response,
       ({ topics }) => topics[0]!.partitions[0]!.errorCode,
       () => this.#group.find(),
@@ -203,11 +203,11 @@ export class TransactionClient {
     const { isNew } = this.#options;
     const message = { ...this.#identity, committed: isCommit };
     const version = isNew ? versions.endTransaction.new : versions.endTransaction.old;
-    const { code, isInDoubt, response } = await this.#insist(
+    const { code, isInDoubt, response } = await this.#withRetries(
       () => this.#ask<EndTxnResponse>(apiKey.EndTxn, version, message),
       ({ errorCode: found }) => found,
     );
-    if (code === 0 && isNew && response !== null) this.#become(response);
+    if (code === 0 && isNew && response !== null) this.#setIdentity(response);
     return { code, isInDoubt };
   }
 
@@ -242,7 +242,7 @@ export class TransactionClient {
   }
 
   /** Retries on the errors in `soon` and `elsewhere` until the timeout expires. */
-  async #insist<Response>(
+  async #withRetries<Response>(
     ask: () => Promise<Response | null>,
     codeOf: (response: Response) => number,
     find = (): Promise<void> => this.#find(),

@@ -1,7 +1,7 @@
 import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
-import type { Attempt, Begun, Ledger } from '../checkers/ledger.ts';
+import type { Attempt, Ledger, ProducerSession } from '../checkers/ledger.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import { TransactionClient } from './transaction-client.ts';
 import type { TransactionWorld } from './transaction-world.ts';
@@ -36,7 +36,7 @@ export class TransactionProcess {
   readonly options: TransactionProcessOptions;
   readonly #client: TransactionClient;
   readonly #isNew: boolean;
-  #begun: Begun | null = null;
+  #begun: ProducerSession | null = null;
   #input = 0;
   #hasIdentity = false;
   /** Whether all InitProducerId requests got a response, so that none can arrive late and fence the producer. */
@@ -91,7 +91,7 @@ export class TransactionProcess {
     this.#isCertain &&= code !== null && !isInDoubt;
     this.#term = code === 0 ? this.#client.askedTerm : -1;
     if (code !== 0) {
-      this.#refused(code, 'begins');
+      this.#handleError(code, 'begins');
       return false;
     }
     if (isContinuing) this.#count('a producer continues with its identity');
@@ -120,7 +120,7 @@ export class TransactionProcess {
     const { code } = await this.#client.end(false);
     if (fencing.has(code)) this.#assertFencedByOthers('aborts a transaction without records');
     if (code === 0) this.#count('a transaction without records is aborted');
-    else this.#refused(code, 'aborts at once');
+    else this.#handleError(code, 'aborts at once');
     return code === 0;
   }
 
@@ -132,7 +132,7 @@ export class TransactionProcess {
     const attempt = ledger.attempt(this.#begun!, hasInput ? this.#input : null);
     const code = await this.#write(attempt);
     if (code !== 0) {
-      this.#refused(code, 'writes');
+      this.#handleError(code, 'writes');
       // Reinitializing the producer also aborts the transaction.
       if (!this.isOver && random.oneIn(2)) await this.#client.end(false);
       return false;
@@ -180,7 +180,7 @@ export class TransactionProcess {
   async #abort(): Promise<boolean> {
     const { code } = await this.#client.end(false);
     if (code === 0) this.#count('a transaction is aborted by its client');
-    else this.#refused(code, 'aborts');
+    else this.#handleError(code, 'aborts');
     return code === 0;
   }
 
@@ -198,11 +198,11 @@ export class TransactionProcess {
     }
     if (code !== null && !isInDoubt) ledger.ended(attempt, 'aborted');
     else this.#count('a commit is in doubt');
-    this.#refused(code, 'commits');
+    this.#handleError(code, 'commits');
     return false;
   }
 
-  #refused(code: number | null, what: string): void {
+  #handleError(code: number | null, what: string): void {
     const { env, clientId, isReplaced } = this.options;
     env.world.trace.note(`${clientId} ${what}: ${code === null ? 'no response' : errorName(code)}`);
     if (code === null) return;

@@ -7,7 +7,7 @@ import type { PartitionLeaders } from './partition-leaders.ts';
 import type { ProcessConnections } from './process-connections.ts';
 
 /** How a client process reaches brokers. */
-export interface ClientWays {
+export interface ClientAccess {
   readonly connections: Pick<ProcessConnections, 'findCoordinator' | 'send' | 'sleep'>;
   readonly leaders: Pick<PartitionLeaders, 'forget' | 'of' | 'termOf'>;
   readonly group: Pick<GroupClient, 'ask' | 'coordinator' | 'fetchOffsets' | 'find'>;
@@ -17,7 +17,7 @@ export interface ClientWays {
 export interface TransactionWorld {
   readonly world: World;
   readonly setup: Pick<Setup, 'dataPartitions' | 'groupPartitions' | 'timeScale' | 'transactions'>;
-  ways(life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientWays;
+  ways(life: ProcessLife, random: SeededRandom, clientId: string, groupId: string): ClientAccess;
   /** Called when a client process dies, which closes its connections. */
   processDied(life: ProcessLife): void;
   /**

@@ -17,7 +17,7 @@ export function transactionalIdOf(index: number): string {
   return `transactional${index}`;
 }
 
-interface Place {
+interface ProducerSlot {
   transactionalId: string;
   isPrepared: boolean;
   process: TransactionProcess | null;
@@ -38,7 +38,7 @@ export class Transactions {
   readonly #env: TransactionWorld;
   readonly #random: SeededRandom;
   readonly #ledger = new Ledger();
-  readonly #places: readonly Place[];
+  readonly #slots: readonly ProducerSlot[];
   readonly #processes = new Set<TransactionProcess>();
   readonly #online: LedgerReader | null;
   readonly #inputs = new Map<string, number>();
@@ -52,7 +52,7 @@ export class Transactions {
     // Without transactions, this must not change the random numbers that other components draw.
     const random = transactions === 0 ? new SeededRandom(0) : world.chance();
     this.#random = random;
-    this.#places = Array.from({ length: transactions }, (_, index): Place => {
+    this.#slots = Array.from({ length: transactions }, (_, index): ProducerSlot => {
       return { transactionalId: transactionalIdOf(index), isPrepared: false, process: null, processes: 0, commits: 0 };
     });
     this.#online = transactions === 0 ? null : this.#reader(true, this.#starts, 'online');
@@ -64,12 +64,12 @@ export class Transactions {
 
   start(): void {
     if (this.#online === null) return;
-    for (const place of this.#places) this.#run(this.#prepare(place));
+    for (const place of this.#slots) this.#run(this.#prepare(place));
     this.#run(this.#online.run());
     this.#next();
   }
 
-  async #prepare(place: Place): Promise<void> {
+  async #prepare(place: ProducerSlot): Promise<void> {
     while (!(await this.#env.prepare(place.transactionalId))) place.transactionalId += '+';
     place.isPrepared = true;
     this.#begin(place);
@@ -99,7 +99,7 @@ export class Transactions {
     world.scheduler.after(this.#env.setup.timeScale * this.#random.below(2_500), () => {
       if (world.isCalm) return;
       if (this.#random.oneIn(3)) this.#moveCoordinator();
-      else this.#disturb(this.#places[this.#random.below(this.#places.length)]!);
+      else this.#disturb(this.#slots[this.#random.below(this.#slots.length)]!);
       this.#next();
     });
   }
@@ -109,7 +109,7 @@ export class Transactions {
     this.#env.moveLeader(this.#random.oneIn(3) ? offsetsTopic : transactionTopic, this.#random.below(groupPartitions));
   }
 
-  #disturb(place: Place): void {
+  #disturb(place: ProducerSlot): void {
     const { process, isPrepared } = place;
     if (!isPrepared) return;
     const { trace, scheduler } = this.#env.world;
@@ -128,7 +128,7 @@ export class Transactions {
     if (what % 2 === 1) this.#begin(place);
   }
 
-  #begin(place: Place): void {
+  #begin(place: ProducerSlot): void {
     const { transactionalId } = place;
     const number = ++this.#lives;
     const process: TransactionProcess = new TransactionProcess({
@@ -150,9 +150,9 @@ export class Transactions {
 
   /** Stops replacing processes, and ensures that every transactional ID has a running process. */
   calm(): void {
-    const current = new Set(this.#places.map(({ process }) => process));
+    const current = new Set(this.#slots.map(({ process }) => process));
     for (const process of this.#processes) if (!current.has(process)) process.end();
-    for (const place of this.#places) {
+    for (const place of this.#slots) {
       if (place.process?.options.life.isPaused === true) place.process.options.life.resume();
       if (place.isPrepared && (place.process === null || place.process.isOver)) this.#begin(place);
       place.commits = 0;
@@ -161,13 +161,13 @@ export class Transactions {
 
   /** Whether every producer can commit. */
   get isStable(): boolean {
-    return this.#places.every(({ commits }) => commits > 0);
+    return this.#slots.every(({ commits }) => commits > 0);
   }
 
   /** Ends all producers, some of them in the middle of a transaction, which their coordinators must abort. */
   stop(): void {
     for (const process of this.#processes) process.end();
-    if (this.#places.length > 0) this.#moveCoordinator();
+    if (this.#slots.length > 0) this.#moveCoordinator();
   }
 
   readAll(): void {
@@ -181,7 +181,7 @@ export class Transactions {
     };
     const { committed, committedFrom, uncommitted } = this.#readers;
     for (const reader of [committed, committedFrom, uncommitted]) this.#run(reader.run());
-    for (const { transactionalId } of this.#places) this.#run(this.#readInput(transactionalId));
+    for (const { transactionalId } of this.#slots) this.#run(this.#readInput(transactionalId));
   }
 
   async #readInput(transactionalId: string): Promise<void> {
@@ -200,7 +200,7 @@ export class Transactions {
 
   /** Whether every reader has reached the end, without an open transaction in its way. */
   get isRead(): boolean {
-    return this.#inputs.size === this.#places.length && this.#allReaders.every(({ isAtEnd }) => isAtEnd);
+    return this.#inputs.size === this.#slots.length && this.#allReaders.every(({ isAtEnd }) => isAtEnd);
   }
 
   get ends(): readonly number[] {

@@ -2,7 +2,7 @@ import { DirectoryHealth } from '../../../engine/base/directory-health.ts';
 import type { Disk, VolumeSpace } from '../../../engine/base/disk.ts';
 import { OperationWatch } from '../../../engine/base/operation-watch.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
-import { RotDisk } from '../../support/worlds/rot-disk.ts';
+import { BitRotDisk } from '../../support/worlds/bit-rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { SimulatedStore, type StoreStep } from '../../support/worlds/simulated-store.ts';
 import type { ProcessLife } from './process-life.ts';
@@ -24,7 +24,7 @@ function isChecked(path: string): boolean {
   return path.startsWith('__cluster_metadata-0/') && path.endsWith('.log');
 }
 
-function isOfReplica(path: string): boolean {
+function isReplicaPath(path: string): boolean {
   return /^[^/]+-\d+/.test(path) && !path.startsWith('__cluster_metadata-0');
 }
 
@@ -34,7 +34,7 @@ export class MachineDisk {
   /** The number of upcoming operations that fail with EIO. */
   errorsDue = 0;
   /** The number of upcoming reads that return a flipped bit. */
-  rotDue = 0;
+  bitFlipsDue = 0;
   slowness = 1;
   /** The running process's directory health, if it is monitored. */
   health: DirectoryHealth | undefined;
@@ -70,7 +70,7 @@ export class MachineDisk {
     if (isMonitored) this.health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(1)));
     this.#watch = new OperationWatch(this.health?.cellsOf(0));
     this.#inUse = this.#diskOf(life);
-    return new RotDisk(this.#inUse, (into, path) => this.#rot(into, path));
+    return new BitRotDisk(this.#inUse, (into, path) => this.#flipBit(into, path));
   }
 
   /** Opens the disk for a thread of that process. The directory goes offline for all threads at once. */
@@ -93,7 +93,7 @@ export class MachineDisk {
             ended?.();
             life.enter(run);
           });
-        if (this.#hung !== null && (this.#hung.includesMetadata || isOfReplica(operation.path)))
+        if (this.#hung !== null && (this.#hung.includesMetadata || isReplicaPath(operation.path)))
           this.#hung.waiting.push(start);
         else start();
       },
@@ -162,14 +162,14 @@ export class MachineDisk {
     this.relieve();
     this.isFull = false;
     this.errorsDue = 0;
-    this.rotDue = 0;
+    this.bitFlipsDue = 0;
     this.slowness = 1;
     this.#replicaMs = 0;
   }
 
   /** Whether an injected fault is still pending or in effect. */
   get isFaulty(): boolean {
-    return this.isFull || this.errorsDue > 0 || this.rotDue > 0;
+    return this.isFull || this.errorsDue > 0 || this.bitFlipsDue > 0;
   }
 
   #latencyMs({ kind, path }: DiskOperation): number {
@@ -177,7 +177,7 @@ export class MachineDisk {
     const durable = kind === 'sync' || kind === 'replaceFile' || kind === 'rename' || kind === 'makeDirectory';
     const typicalMs = (durable ? syncMs : operationMs) * this.slowness;
     const ms = typicalMs * (0.2 + this.#random.below(1000) / 500);
-    if (this.#replicaMs === 0 || !isOfReplica(path)) return ms;
+    if (this.#replicaMs === 0 || !isReplicaPath(path)) return ms;
     return ms + (this.#random.below(1000) / 1000) * this.#replicaMs * (this.#random.oneIn(20) ? 20 : 1);
   }
 
@@ -197,9 +197,9 @@ export class MachineDisk {
     return null;
   }
 
-  #rot(into: Uint8Array, path: string): void {
-    if (this.rotDue === 0 || into.length === 0 || !isChecked(path)) return;
-    this.rotDue--;
+  #flipBit(into: Uint8Array, path: string): void {
+    if (this.bitFlipsDue === 0 || into.length === 0 || !isChecked(path)) return;
+    this.bitFlipsDue--;
     this.#hit('bit flip');
     const at = this.#random.below(into.length);
     into[at] = into[at]! ^ (1 << this.#random.below(8));

@@ -7,7 +7,7 @@ const wallStartMs = 1_700_000_000_000;
 const roundingMs = 1e-6;
 
 /** A machine's clock drift and skew, which persist across process restarts. */
-export interface TimeOfNode {
+export interface ClockSkew {
   /** The relative speed of the monotonic clock. */
   rate: number;
   /** The skew of the wall clock. */
@@ -18,12 +18,12 @@ export interface TimeOfNode {
 export class NodeClock implements Clock {
   readonly #scheduler: Scheduler;
   readonly #life: ProcessLife;
-  readonly #time: TimeOfNode;
+  readonly #time: ClockSkew;
   #baseMs: number;
   #sinceMs: number;
   #rate: number;
 
-  constructor(scheduler: Scheduler, life: ProcessLife, time: TimeOfNode, startMs = 0) {
+  constructor(scheduler: Scheduler, life: ProcessLife, time: ClockSkew, startMs = 0) {
     this.#baseMs = startMs;
     this.#scheduler = scheduler;
     this.#life = life;
@@ -54,8 +54,8 @@ export class NodeClock implements Clock {
     let isCancelled = false;
     let waiting: Timer | null = null;
     const wait = (): void => {
-      const leftMs = Math.max(0, dueMs - this.monotonicMs());
-      waiting = this.#scheduler.after(leftMs / this.#time.rate, () => this.#life.enter(due));
+      const remainingMs = Math.max(0, dueMs - this.monotonicMs());
+      waiting = this.#scheduler.after(remainingMs / this.#time.rate, () => this.#life.enter(due));
     };
     const due = (): void => {
       if (isCancelled) return;

@@ -2,7 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { dieWithUs } from '../nodes/run-command.ts';
+import { killOnExit } from '../nodes/run-command.ts';
 import { waitTimeoutMs } from '../nodes/until.ts';
 import { apacheKafkaClasspath, javaFlags } from './apache-kafka.ts';
 import { javaProgram } from './java-program.ts';
@@ -109,7 +109,7 @@ export class ApacheTools {
     const source = join(import.meta.dirname, 'java', 'ToolRunner.java');
     const flags = [...javaFlags(), '--add-opens=java.base/java.lang=ALL-UNNAMED'];
     const child = spawn('java', [...flags, ...javaProgram(source, path)]);
-    dieWithUs(child);
+    killOnExit(child);
     child.stderr.on('data', (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString()).slice(-100_000);
     });

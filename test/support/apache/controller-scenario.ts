@@ -31,7 +31,7 @@ export interface Registration {
   readonly version?: number;
 }
 
-export interface Beat {
+export interface HeartbeatFields {
   readonly offset?: bigint;
   readonly wantFence?: boolean;
   readonly wantShutDown?: boolean;
@@ -41,7 +41,7 @@ export interface Beat {
   readonly stale?: boolean;
 }
 
-export interface WantedIsr {
+export interface ProposedIsr {
   readonly topic: string;
   readonly partition?: number;
   readonly leaderEpoch: number;
@@ -112,7 +112,7 @@ export class ControllerScenario {
     return errorCode;
   }
 
-  async heartbeat(id: number, beat: Beat = {}): Promise<object> {
+  async heartbeat(id: number, beat: HeartbeatFields = {}): Promise<object> {
     const response = await this.send(63, 2, {
       brokerId: id,
       brokerEpoch: this.epoch(id, beat.stale),
@@ -171,7 +171,7 @@ export class ControllerScenario {
     this.tell(`grow ${name} to ${count}`, response);
   }
 
-  async alterPartition(leader: number, wanted: readonly WantedIsr[], version = 3): Promise<void> {
+  async alterPartition(leader: number, wanted: readonly ProposedIsr[], version = 3): Promise<void> {
     const topics = wanted.map((one) => ({
       topicId: this.topicId(one.topic),
       partitions: [
@@ -188,7 +188,7 @@ export class ControllerScenario {
     this.tell(`alter ${leader}`, response);
   }
 
-  #withEpochs({ isr, stale }: WantedIsr): object[] {
+  #withEpochs({ isr, stale }: ProposedIsr): object[] {
     return isr.map((brokerId) => ({ brokerId, brokerEpoch: this.epoch(brokerId, stale?.includes(brokerId)) }));
   }
 
@@ -273,7 +273,7 @@ export class ControllerScenario {
     await delay(50);
     const all = await readMetadataRecords(this.#node.logDirectory);
     const ofScenario = all.filter((record) => record.offset > this.#start && isOfScenario(record));
-    return inOrder(ofScenario.map((record) => this.#plain(record) as PlainRecord));
+    return inOrder(ofScenario.map((record) => this.#normalize(record) as PlainRecord));
   }
 
   /**
@@ -299,18 +299,18 @@ export class ControllerScenario {
   }
 
   tell(title: string, response: unknown): void {
-    this.told.push([title, this.#plain(response)]);
+    this.told.push([title, this.#normalize(response)]);
   }
 
-  #plain(value: unknown): unknown {
+  #normalize(value: unknown): unknown {
     if (typeof value === 'bigint') return this.#epochName(value);
     if (typeof value === 'string') return this.#topicName(value);
-    if (Array.isArray(value)) return value.map((item) => this.#plain(item));
+    if (Array.isArray(value)) return value.map((item) => this.#normalize(item));
     if (typeof value !== 'object' || value === null) return value;
     const entries = Object.entries(value).filter(
       ([key]) => key !== 'offset' && key !== 'throttleTimeMs' && key !== 'unknownTaggedFields',
     );
-    return Object.fromEntries(entries.map(([key, item]) => [key, this.#plain(item)]));
+    return Object.fromEntries(entries.map(([key, item]) => [key, this.#normalize(item)]));
   }
 
   #topicName(id: string): string {
@@ -360,7 +360,7 @@ function isOfScenario({ apiKey, message }: ReadRecord): boolean {
   return message.brokerId !== 1 && message.controllerId !== 1;
 }
 
-export interface Told {
+export interface Transcript {
   readonly told: readonly unknown[];
   readonly records: readonly unknown[];
 }
@@ -369,7 +369,7 @@ export interface Told {
 export async function runScenario(
   scenario: (teller: ControllerScenario) => Promise<void>,
   node: ScenarioNode,
-): Promise<Told> {
+): Promise<Transcript> {
   const teller = await ControllerScenario.begin(node);
   try {
     await scenario(teller);

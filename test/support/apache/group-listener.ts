@@ -5,11 +5,11 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { TestConnection } from '../clients/test-connection.ts';
 
 /** One recorded response. */
-export type Told = readonly [label: string, response: unknown];
+export type TranscriptEntry = readonly [label: string, response: unknown];
 
 /** Sends a scenario to a node and records the responses, with names in place of random or time-dependent values. */
-export class Listener {
-  readonly told: Told[] = [];
+export class RecordingClient {
+  readonly told: TranscriptEntry[] = [];
   private readonly port: number;
   private readonly topicIds: ReadonlyMap<string, string>;
   private readonly names = new Map<string, string>();
@@ -28,7 +28,7 @@ export class Listener {
   /** Sends a request on a new connection, and records the response. */
   async say(label: string, key: number, version: number, message: object): Promise<Record<string, unknown>> {
     const response = await this.ask(key, version, message);
-    this.told.push([label, this.plain(response)]);
+    this.told.push([label, this.normalize(response)]);
     return response as Record<string, unknown>;
   }
 
@@ -40,7 +40,7 @@ export class Listener {
   }
 
   keep(label: string, response: object): void {
-    this.told.push([label, this.plain(response)]);
+    this.told.push([label, this.normalize(response)]);
   }
 
   /** Replaces `text` with `name` in the responses recorded from now on. */
@@ -53,8 +53,8 @@ export class Listener {
     for (const client of this.clients) client.close();
   }
 
-  private plain(value: unknown): unknown {
-    if (Array.isArray(value)) return inOrder(value.map((one) => this.plain(one)));
+  private normalize(value: unknown): unknown {
+    if (Array.isArray(value)) return inOrder(value.map((one) => this.normalize(one)));
     if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
     if (typeof value === 'bigint') return `${value}n`;
     if (typeof value === 'string') return this.names.get(value) ?? value;
@@ -65,7 +65,7 @@ export class Listener {
       if (field === 'clusterId') fields.push([field, '<cluster>']);
       else if (field === 'port') fields.push([field, given === this.port ? '<port>' : given]);
       else if (field === 'errorMessage') fields.push([field, given === null || given === '' ? given : '<words>']);
-      else fields.push([field, this.plain(given)]);
+      else fields.push([field, this.normalize(given)]);
     }
     return Object.fromEntries(fields);
   }
@@ -81,7 +81,7 @@ function inOrder(values: unknown[]): unknown[] {
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-export interface Joining {
+export interface JoinFields {
   readonly memberId?: string;
   readonly groupInstanceId?: string | null;
   readonly protocolType?: string;
@@ -90,7 +90,7 @@ export interface Joining {
   readonly rebalanceTimeoutMs?: number;
 }
 
-export function joining(groupId: string, more: Joining = {}): object {
+export function joining(groupId: string, more: JoinFields = {}): object {
   return {
     groupId,
     sessionTimeoutMs: 30_000,
@@ -116,7 +116,7 @@ function int32(value: number): Buffer {
 }
 
 /** Waits until the coordinator exists and has loaded its partition. */
-export async function awaitCoordinator(node: Listener): Promise<void> {
+export async function awaitCoordinator(node: RecordingClient): Promise<void> {
   for (;;) {
     const found = (await node.ask(apiKey.FindCoordinator, 4, { coordinatorKeys: ['any'] })) as {
       coordinators: { errorCode: number }[];
@@ -145,7 +145,7 @@ export const commitOf = (groupId: string, more: object, topics?: object[]): obje
   ...more,
 });
 
-export async function states(node: Listener, groupId: string): Promise<void> {
+export async function states(node: RecordingClient, groupId: string): Promise<void> {
   for (const version of [0, 3, 5, 6]) {
     await node.say(`described by version ${version}`, apiKey.DescribeGroups, version, {
       groups: [groupId],

@@ -8,13 +8,13 @@ import { uuidToBytes } from '#engine/protocol/uuid.ts';
 /** The number of buckets in a small hash table. */
 export const tablePlaces = 16;
 
-const placeOf = (hash: number): number => (hash ^ (hash >>> 16)) & (tablePlaces - 1);
+const bucketOf = (hash: number): number => (hash ^ (hash >>> 16)) & (tablePlaces - 1);
 
 /** Appends a suffix to `name` so that it hashes to the given bucket. */
-export function idAtPlace(name: string, place: number): string {
+export function idInBucket(name: string, place: number): string {
   for (let ending = 0; ; ending++) {
     const id = `${name}.${ending}`;
-    if (placeOf(javaHash(id)) === place) return id;
+    if (bucketOf(javaHash(id)) === place) return id;
   }
 }
 
@@ -24,7 +24,7 @@ export function comesBefore(one: string, other: string): boolean {
     const bytes = Buffer.alloc(16);
     uuidToBytes(id, bytes, 0);
     const hash = [0, 4, 8, 12].reduce((sum, at) => sum ^ bytes.readInt32BE(at), 0);
-    return { place: placeOf(hash), high: bytes.readBigInt64BE() };
+    return { place: bucketOf(hash), high: bytes.readBigInt64BE() };
   });
   return a!.place < b!.place && a!.high < b!.high;
 }

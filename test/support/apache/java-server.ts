@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { dieWithUs } from '../nodes/run-command.ts';
+import { killOnExit } from '../nodes/run-command.ts';
 import { waitTimeoutMs } from '../nodes/until.ts';
 
 export interface JavaServer {
@@ -21,7 +21,7 @@ export function writeProperties(file: string, properties: Readonly<Record<string
 /** Resolves when the port accepts connections. */
 export async function startJavaServer(name: string, args: readonly string[], port: number): Promise<JavaServer> {
   const child = spawn('java', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  dieWithUs(child);
+  killOnExit(child);
   let output = '';
   const keep = (chunk: Buffer) => {
     output = (output + chunk.toString()).slice(-1_000_000);
@@ -30,7 +30,7 @@ export async function startJavaServer(name: string, args: readonly string[], por
   child.stderr.on('data', keep);
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   try {
-    await listening(name, child, port, 2 * waitTimeoutMs);
+    await untilListening(name, child, port, 2 * waitTimeoutMs);
   } catch (error) {
     child.kill('SIGKILL');
     throw new Error(`${(error as Error).message}\n${output}`);
@@ -45,7 +45,7 @@ export async function startJavaServer(name: string, args: readonly string[], por
   };
 }
 
-async function listening(name: string, child: ChildProcess, port: number, timeoutMs: number): Promise<void> {
+async function untilListening(name: string, child: ChildProcess, port: number, timeoutMs: number): Promise<void> {
   const giveUpAtMs = Date.now() + timeoutMs;
   while (!(await accepts(port))) {
     if (child.exitCode !== null) throw new Error(`${name} ended with status ${child.exitCode}`);

@@ -11,7 +11,7 @@ import { javaProgram } from './java-program.ts';
 
 export type Keys = Readonly<Record<string, string>>;
 
-const readIfThere = (path: string) => (existsSync(path) ? readFileSync(path) : null);
+const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path) : null);
 
 /** Queues calls, and runs them all in one JVM. */
 export class JavaCalls {
@@ -29,7 +29,7 @@ export class JavaCalls {
       if (bytes !== null) writeFileSync(join(directory, name), bytes);
     }
     this.lines.push(`${call} ${directory}\n`);
-    return (name) => readIfThere(join(directory, name));
+    return (name) => readIfExists(join(directory, name));
   }
 
   async run(classpath: string): Promise<void> {

@@ -108,7 +108,7 @@ export async function startZooKeeperKafka(options: ZooKeeperKafkaOptions = {}): 
     // Wait for all brokers even if one fails, because a broker that is still starting cannot be killed.
     const results = await Promise.allSettled(brokers.map((broker) => broker.restart()));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
-    await onAll((broker) => broker.untilKnows(brokers));
+    await onAll((broker) => broker.untilBrokersKnown(brokers));
   };
   for (let id = 1; id <= (options.brokers ?? 1); id++) {
     const [port, controllerPort] = await freePorts(2);
@@ -234,11 +234,11 @@ class Broker implements ZooKeeperBroker {
     // A broker exits if its id is still registered.
     await eventually(async () => !(await this.isRegistered()), `the session of broker ${this.id} expires`);
     this.server = await startJavaServer('Apache Kafka', this.args, this.port);
-    await this.untilKnows([this]);
+    await this.untilBrokersKnown([this]);
   }
 
   /** A broker starts listening before it has received the other brokers and its topics from the controller. */
-  async untilKnows(brokers: readonly BrokerPorts[]): Promise<void> {
+  async untilBrokersKnown(brokers: readonly BrokerPorts[]): Promise<void> {
     const knowsAll = async (): Promise<boolean> => {
       await using client = await connect({ bootstrap: `127.0.0.1:${this.controllerPort}` });
       if (!(await client.admin.nodes()).includes(this.id)) return false;

@@ -195,7 +195,7 @@ export class NodeClient {
   }
 }
 
-async function once<T>(port: number, ask: (client: NodeClient) => Promise<T>): Promise<T> {
+async function withClient<T>(port: number, ask: (client: NodeClient) => Promise<T>): Promise<T> {
   const wire = await TestConnection.connect(port);
   try {
     return await ask(new NodeClient(wire));
@@ -205,41 +205,43 @@ async function once<T>(port: number, ask: (client: NodeClient) => Promise<T>): P
 }
 
 export function createTopic(port: number, name: string, partitions = 1, options: TopicOptions = {}): Promise<void> {
-  return once(port, (client) => client.createTopic(name, partitions, options));
+  return withClient(port, (client) => client.createTopic(name, partitions, options));
 }
 
 /** Returns the error code. */
 export function requestTopic(port: number, name: string, partitions = 1, options: TopicOptions = {}): Promise<number> {
-  return once(port, (client) => client.requestTopic(name, partitions, options));
+  return withClient(port, (client) => client.requestTopic(name, partitions, options));
 }
 
 /**
  * Requests a topic and returns whether it now exists, for use with `eventually`. An earlier attempt that timed out may
  * have created it.
  */
-export async function isTopicMade(
+export async function tryCreateTopic(
   port: number,
   name: string,
   partitions = 1,
   options: TopicOptions = {},
 ): Promise<boolean> {
-  const code = await once(port, (client) => client.requestTopic(name, partitions, options, 5000));
+  const code = await withClient(port, (client) => client.requestTopic(name, partitions, options, 5000));
   return code === errorCodes.NONE || code === errorCodes.TOPIC_ALREADY_EXISTS;
 }
 
 export function metadata(port: number, ...names: readonly string[]): Promise<MetadataResponse> {
-  return once(port, (client) => client.metadata(...names));
+  return withClient(port, (client) => client.metadata(...names));
 }
 
 /** Topics that the broker at `port` knows. */
 export async function listTopics(port: number): Promise<string[]> {
-  const { topics } = await once(port, ({ wire }) => wire.call<MetadataResponse>(apiKey.Metadata, 12, { topics: null }));
+  const { topics } = await withClient(port, ({ wire }) =>
+    wire.call<MetadataResponse>(apiKey.Metadata, 12, { topics: null }),
+  );
   return topics.map(({ name }) => name ?? '');
 }
 
 /** Reads all values of a partition in log order, and checks that the offsets are contiguous. */
 export async function readAll(port: number, topic: string, partition: number): Promise<Buffer[]> {
-  return once(port, async ({ wire }) => {
+  return withClient(port, async ({ wire }) => {
     const values: Buffer[] = [];
     const deadline = performance.now() + waitTimeoutMs;
     for (;;) {
@@ -263,7 +265,7 @@ export async function readAll(port: number, topic: string, partition: number): P
 
 export function newProducerId(port: number): Promise<{ producerId: bigint; producerEpoch: number }> {
   const request = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 };
-  return once(port, async ({ wire }) => {
+  return withClient(port, async ({ wire }) => {
     for (;;) {
       const response = await wire.call<InitProducerIdResponse>(apiKey.InitProducerId, versions.initProducerId, request);
       const { errorCode, producerId, producerEpoch } = response;

@@ -82,7 +82,7 @@ export class ClusterClient {
   /** Returns the active controller's view of the quorum, or null if there is none. Throws NoResponse. */
   async quorum(): Promise<Quorum | null> {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
-    const response = await this.anyone<DescribeQuorumResponse>(apiKey.DescribeQuorum, describeQuorumVersion, {
+    const response = await this.callAnyNode<DescribeQuorumResponse>(apiKey.DescribeQuorum, describeQuorumVersion, {
       topics,
     });
     const found = response.topics[0]?.partitions[0];
@@ -107,7 +107,7 @@ export class ClusterClient {
       allowAutoTopicCreation: false,
       includeTopicAuthorizedOperations: false,
     };
-    const response = await this.anyone<MetadataResponse>(apiKey.Metadata, metadataVersion, message);
+    const response = await this.callAnyNode<MetadataResponse>(apiKey.Metadata, metadataVersion, message);
     const [found] = response.topics;
     for (const { errorCode, partitionIndex, leaderId, leaderEpoch } of found?.partitions ?? []) {
       const key = `${topic}/${partitionIndex}`;
@@ -121,7 +121,7 @@ export class ClusterClient {
   }
 
   /** Rotates through the nodes, so that an unresponsive one is not retried immediately. */
-  private async anyone<Response>(key: number, version: number, message: object): Promise<Response> {
+  private async callAnyNode<Response>(key: number, version: number, message: object): Promise<Response> {
     const nodeIds = [...this.ports.keys()];
     const nodeId = nodeIds[this.nextAsked++ % nodeIds.length];
     return this.call<Response>(nodeId, key, version, message, lookupTimeoutMs);

@@ -12,7 +12,7 @@ const retriable: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-interface TestLife {
+interface CleanupScope {
   after(run: () => void): void;
 }
 
@@ -23,14 +23,14 @@ export class IdempotentLoad {
   private readonly port: number;
   private readonly topic: string;
   private isStopping = false;
-  private isGivenUp = false;
+  private isAbandoned = false;
   private running: Promise<unknown> = Promise.resolve();
 
   /** The load stops when the test ends, even if the test fails. */
-  constructor(t: TestLife, port: number, topic: string, partitions: number) {
+  constructor(t: CleanupScope, port: number, topic: string, partitions: number) {
     t.after(() => {
       this.isStopping = true;
-      this.isGivenUp = true;
+      this.isAbandoned = true;
     });
     this.port = port;
     this.topic = topic;
@@ -68,7 +68,7 @@ export class IdempotentLoad {
         values.map((value) => Buffer.from(value)),
         { producerId, producerEpoch, baseSequence: sequence },
       );
-      while (!this.isGivenUp) {
+      while (!this.isAbandoned) {
         try {
           client ??= await TestConnection.connect(this.port);
           const response = await produce(client, [{ topic: this.topic, partition, records }]);
@@ -93,12 +93,12 @@ export class IdempotentLoad {
 
 /** Monitors a topic's high watermarks, and records the partitions in which one decreased. */
 export class WatermarkMonitor {
-  readonly wentBack: string[] = [];
+  readonly regressions: string[] = [];
   looks = 0;
   private isStopping = false;
   private readonly running: Promise<void>;
 
-  constructor(t: TestLife, port: number, topic: string, partitions: number) {
+  constructor(t: CleanupScope, port: number, topic: string, partitions: number) {
     t.after(() => {
       this.isStopping = true;
     });
@@ -121,7 +121,7 @@ export class WatermarkMonitor {
         for (const { partitionIndex, errorCode: code, highWatermark } of response.responses[0]!.partitions) {
           if (code !== 0) continue;
           this.looks += 1;
-          if (highWatermark < highest[partitionIndex]!) this.wentBack.push(`${topic}-${partitionIndex}`);
+          if (highWatermark < highest[partitionIndex]!) this.regressions.push(`${topic}-${partitionIndex}`);
           highest[partitionIndex] = highWatermark;
         }
       } catch (error) {

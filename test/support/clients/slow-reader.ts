@@ -19,7 +19,7 @@ export const riverSegments = { 'segment.bytes': '4100000', 'file.delete.delay.ms
 const recordBytes = 500_000;
 const perSegment = 8;
 
-interface TestLife {
+interface CleanupScope {
   after(run: () => void): void;
 }
 
@@ -39,8 +39,8 @@ async function warmUp(producer: TestConnection): Promise<void> {
 }
 
 /** Produces nine records with the same key to each partition. `afterFirst` runs once each partition has one. */
-export async function fillRiver(
-  t: TestLife,
+export async function fillLargeTopic(
+  t: CleanupScope,
   port: number,
   afterFirst: () => Promise<void> = async () => {},
 ): Promise<TestConnection> {
@@ -66,7 +66,7 @@ export interface SlowReader {
 }
 
 /** Fetches the first segment of every partition, but reads only the start of the response, which fixes its size. */
-export async function readSlowly(t: TestLife, port: number): Promise<SlowReader> {
+export async function readSlowly(t: CleanupScope, port: number): Promise<SlowReader> {
   const reader = await TestConnection.connect(port);
   t.after(() => reader.close());
   const begun = once(reader.socket, 'pause');
@@ -97,7 +97,7 @@ export function assertFirstSegments({ responses }: FetchResponse): void {
 }
 
 /** Counts the deleted segments that the process still has open. */
-export function namelessSegments(pid: number): number {
+export function unlinkedSegments(pid: number): number {
   const links = readdirSync(`/proc/${pid}/fd`).map((fd) => {
     try {
       return readlinkSync(`/proc/${pid}/fd/${fd}`);

@@ -32,7 +32,7 @@ export class SteadyWriter {
   }
 
   /** Waits until `count` more records have been acknowledged. */
-  async goesOn(count: number): Promise<void> {
+  async untilMoreAcknowledged(count: number): Promise<void> {
     const wanted = this.acknowledged.length + count;
     await until(() => this.acknowledged.length >= wanted, 'records are acknowledged');
   }

@@ -8,7 +8,7 @@ import type {
 import type { StreamsGroupHeartbeatResponse } from '#engine/protocol/generated/streams-group-heartbeat-response.js';
 import type { Init } from '#engine/protocol/types.ts';
 
-export type Beat = Init<StreamsGroupHeartbeatRequest>;
+export type StreamsHeartbeat = Init<StreamsGroupHeartbeatRequest>;
 
 /** A subtopology that reads topics, and has a store if a changelog is named. */
 export function reading(subtopologyId: string, sourceTopics: string[], changelog?: string): Init<Subtopology> {
@@ -16,9 +16,9 @@ export function reading(subtopologyId: string, sourceTopics: string[], changelog
 }
 
 export class StreamsThread {
-  readonly identity: Beat & { readonly memberId: string };
+  readonly identity: StreamsHeartbeat & { readonly memberId: string };
   /** The fields that are only sent when joining. */
-  readonly settings: Beat & { readonly topology: Init<Topology> };
+  readonly settings: StreamsHeartbeat & { readonly topology: Init<Topology> };
   epoch = 0;
   /** The latest assignment from the coordinator. */
   told: Tasks = noTasks;
@@ -36,7 +36,7 @@ export class StreamsThread {
     this.tasks = this.told;
   }
 
-  heartbeat(): Beat {
+  heartbeat(): StreamsHeartbeat {
     const joining = this.epoch === 0 ? { rebalanceTimeoutMs: 600_000, ...this.settings } : {};
     const epochs = { memberEpoch: this.epoch, endpointInformationEpoch: this.endpointEpoch };
     return { ...this.identity, ...epochs, ...joining, ...listsOf(this.tasks) };

@@ -14,7 +14,7 @@ export const clusterId = 'bWlsbHJhY2UtcXVvcnVtMQ';
 
 type Properties = Readonly<Record<string, string>>;
 
-interface TestLife {
+interface CleanupScope {
   after(run: () => Promise<void>): void;
 }
 
@@ -42,7 +42,7 @@ export interface NodeOptions {
 }
 
 /** @param firstId the first of the consecutive node IDs. */
-export async function freePlaces(count: number, firstId = 1): Promise<Place[]> {
+export async function freeNodePorts(count: number, firstId = 1): Promise<Place[]> {
   const ports = await freePorts(2 * count);
   return Array.from({ length: count }, (_, at) => ({
     id: firstId + at,
@@ -159,7 +159,7 @@ export class ClusterNode {
   async start(): Promise<void> {
     const isFormatted = existsSync(join(this.directory, 'meta.properties'));
     if (this.options.of === 'apache') {
-      await this.startTheirs(isFormatted);
+      await this.startApache(isFormatted);
       return;
     }
     if (!isFormatted) await this.format();
@@ -167,7 +167,7 @@ export class ClusterNode {
     else await this.ours.restart();
   }
 
-  private async startTheirs(isFormatted: boolean): Promise<void> {
+  private async startApache(isFormatted: boolean): Promise<void> {
     const { port, controllerPort } = this.place;
     const { release = 'newest', roles, hasVotersInLog = false } = this.options;
     this.theirs = await startApacheKafka({
@@ -209,7 +209,7 @@ export class ClusterNode {
  * implementation formats its own nodes.
  */
 export async function startAll(
-  t: TestLife,
+  t: CleanupScope,
   nodes: readonly ClusterNode[],
   formatFlags?: readonly string[],
 ): Promise<void> {
@@ -221,8 +221,8 @@ export async function startAll(
 }
 
 /** Starts Millrace nodes with both roles, and waits until they are ready. */
-export async function startQuorum(t: TestLife, count: number, properties: Properties = {}): Promise<ClusterNode[]> {
-  const places = await freePlaces(count);
+export async function startQuorum(t: CleanupScope, count: number, properties: Properties = {}): Promise<ClusterNode[]> {
+  const places = await freeNodePorts(count);
   const nodes = places.map((place) => new ClusterNode(place, places, { properties }));
   await startAll(t, nodes);
   return nodes;
@@ -268,10 +268,10 @@ export class TestCluster {
    */
   static async start(
     members: readonly Member[],
-    t: TestLife,
+    t: CleanupScope,
     formatFlags: readonly string[] = [],
   ): Promise<TestCluster> {
-    const places = (await freePlaces(members.length)).map((place, at) => ({ ...place, id: members[at].id }));
+    const places = (await freeNodePorts(members.length)).map((place, at) => ({ ...place, id: members[at].id }));
     const voters = places.filter((_, at) => members[at].roles !== 'broker');
     const hasVotersInLog = formatFlags.includes(votersFlag);
     const nodes = members.map((member, at) => {

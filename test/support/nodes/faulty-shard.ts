@@ -31,13 +31,13 @@ export default function faultyShard(task: ShardTask): Promise<void> {
     const { data } = message as { data: Fault | InjectedCommand };
     if (data.shard !== task.start.memory.mesh.self) return;
     if ('command' in data) (task.port as MessagePort).emit('message', data.command);
-    else inflict(data);
+    else injectFault(data);
   };
   channel.unref();
   return runShard(task);
 }
 
-function inflict({ kind, forMs = 0, load = 0 }: Fault): void {
+function injectFault({ kind, forMs = 0, load = 0 }: Fault): void {
   if (kind === 'throw') {
     setImmediate(() => {
       throw new Error('a fault that a test asked for');

@@ -27,7 +27,7 @@ export function s3Error(status: number, code: string): HttpFault {
   return { status, body: `<Error><Code>${code}</Code><Message>Said by the proxy</Message></Error>` };
 }
 
-async function pass(target: string, asked: IncomingMessage, reply: ServerResponse, fault: HttpFault): Promise<void> {
+async function forward(target: string, asked: IncomingMessage, reply: ServerResponse, fault: HttpFault): Promise<void> {
   if (fault !== null && 'status' in fault) {
     asked.resume().on('end', () => reply.writeHead(fault.status, fault.headers).end(fault.body));
     return;
@@ -57,7 +57,7 @@ export async function startFaultyProxy(target: string): Promise<FaultyProxy> {
   const server = createServer((asked, reply) => {
     const line = `${asked.method} ${asked.url}`;
     proxy.seen.push(line);
-    void pass(target, asked, reply, proxy.fault(line));
+    void forward(target, asked, reply, proxy.fault(line));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const proxy: FaultyProxy = {

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { findProgram } from './find-program.ts';
 import { freePort } from './free-port.ts';
-import { dieWithUs } from './run-command.ts';
+import { killOnExit } from './run-command.ts';
 import { type Skippable, skipForWant } from './skip.ts';
 import { makeTempDir } from './temp-dir.ts';
 import { eventually } from './until.ts';
@@ -114,7 +114,7 @@ export class Kdc {
 
   async resume(): Promise<void> {
     this.child = spawn('krb5kdc', ['-n'], { stdio: 'ignore' });
-    dieWithUs(this.child);
+    killOnExit(this.child);
     await eventually(async () => {
       const socket = connect(this.port, '127.0.0.1');
       await once(socket, 'connect');

@@ -7,7 +7,7 @@ import type { DescribeConfigsResponse } from '#engine/protocol/generated/describ
 import { NodeClient } from '../clients/calls.ts';
 import { LoadProducer } from '../clients/load-producer.ts';
 import { readPartition } from '../clients/read-partition.ts';
-import { TopicMaker } from '../clients/topic-maker.ts';
+import { TopicChurn } from '../clients/topic-churn.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { type CheckedFiles, checkPartitionFiles, readPartitionFiles } from './check-partition-files.ts';
 import { type Millrace, startMillrace } from './millrace.ts';
@@ -60,7 +60,7 @@ class Run {
   readonly #directories: readonly string[];
   readonly #random: SeededRandom;
   readonly #t: Cleanup;
-  readonly #maker = new TopicMaker();
+  readonly #topicChurn = new TopicChurn();
   readonly #producers = Array.from({ length: partitions * 2 }, (_, index) => {
     const idempotent = index % 2 === 0;
     const name = `${idempotent ? 'idempotent' : 'plain'}-${index}`;
@@ -98,7 +98,7 @@ class Run {
       if (left === 0) process.kill(node.pid, 'SIGKILL');
     };
     const loads = this.#producers.map((producer) => producer.run(node.port, acknowledged));
-    await Promise.all([...loads, this.#maker.run(node.port)]);
+    await Promise.all([...loads, this.#topicChurn.run(node.port)]);
     await node.kill();
     const torn = this.#lastSegment(round % partitions);
     appendFileSync(torn, tornTail(round, readFileSync(torn), this.#random));
@@ -126,7 +126,7 @@ class Run {
     const acknowledged = this.#producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0);
     const used = this.#directories.map((path) => readdirSync(path).filter((name) => name.startsWith(topic)).length);
     assert.ok(!used.includes(0), `both directories hold partitions: ${used}`);
-    assert.ok(this.#maker.made.size > 0 && this.#maker.deleted.size > 0);
+    assert.ok(this.#topicChurn.made.size > 0 && this.#topicChurn.deleted.size > 0);
     await this.#node.stop();
     return {
       rounds,
@@ -135,8 +135,8 @@ class Run {
       recordsInLogs: checked.reduce((sum, { endOffset }) => sum + endOffset, 0),
       segments: checked.reduce((sum, { segments }) => sum + segments, 0),
       tornTailsTruncated: this.#tornTailsTruncated,
-      topicsMade: this.#maker.made.size,
-      topicsDeleted: this.#maker.deleted.size,
+      topicsMade: this.#topicChurn.made.size,
+      topicsDeleted: this.#topicChurn.deleted.size,
       filesChecked: this.#filesChecked,
     };
   }
@@ -149,7 +149,7 @@ class Run {
       const strangers = await this.#checkPartition(client, partition);
       assert.ok(strangers <= unaccounted, `${strangers} records that nobody waits for`);
     }
-    await this.#maker.check(client.wire);
+    await this.#topicChurn.check(client.wire);
     const asked = {
       resources: [{ resourceType: 2, resourceName: topic, configurationKeys: Object.keys(this.#configs) }],
     };

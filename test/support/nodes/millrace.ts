@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePorts } from './free-port.ts';
-import { dieWithUs } from './run-command.ts';
+import { killOnExit } from './run-command.ts';
 import { makeTempDir, removeTempDir } from './temp-dir.ts';
 import { waitTimeoutMs } from './until.ts';
 
@@ -67,7 +67,7 @@ class NodeProcess {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.child = child;
-    dieWithUs(child);
+    killOnExit(child);
     child.stderr.on('data', (chunk: Buffer) => {
       this.stderr = (this.stderr + chunk.toString()).slice(-1_000_000);
     });
@@ -117,7 +117,7 @@ export class Millrace {
   readonly #env: Readonly<Record<string, string>>;
   readonly #program: string | undefined;
   readonly #openFiles: number | undefined;
-  readonly #behind: readonly string[] | undefined;
+  readonly #commandPrefix: readonly string[] | undefined;
   #process: NodeProcess;
 
   constructor(options: MillraceOptions, ports: readonly number[], home: string) {
@@ -137,8 +137,8 @@ export class Millrace {
     this.#env = options.env ?? {};
     this.#program = options.program;
     this.#openFiles = options.openFiles;
-    this.#behind = options.behind;
-    this.#process = new NodeProcess(this.#args, this.#env, this.#program, this.#openFiles, this.#behind);
+    this.#commandPrefix = options.behind;
+    this.#process = new NodeProcess(this.#args, this.#env, this.#program, this.#openFiles, this.#commandPrefix);
   }
 
   get pid(): number {
@@ -202,7 +202,7 @@ export class Millrace {
   /** Starts the process again with the same files. The previous process must have exited. */
   async restart(): Promise<void> {
     if (this.isRunning) throw new Error('the node is still running');
-    this.#process = new NodeProcess(this.#args, this.#env, this.#program, this.#openFiles, this.#behind);
+    this.#process = new NodeProcess(this.#args, this.#env, this.#program, this.#openFiles, this.#commandPrefix);
     await this.serving();
   }
 

@@ -27,7 +27,7 @@ export class OpenIdPages {
       return true;
     }
     if (pathname === '/log-in') {
-      this.sendBack(searchParams, response);
+      this.redirectBack(searchParams, response);
       return true;
     }
     // Clients that authenticate directly send their credentials in a header.
@@ -39,7 +39,7 @@ export class OpenIdPages {
     return true;
   }
 
-  private sendBack(asked: URLSearchParams, response: ServerResponse): void {
+  private redirectBack(asked: URLSearchParams, response: ServerResponse): void {
     const code = `code-${this.nonces.size}`;
     this.nonces.set(code, asked.get('nonce') ?? '');
     const back = new URL(asked.get('redirect_uri') ?? '');

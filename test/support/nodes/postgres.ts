@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { chownSync, globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freePort } from './free-port.ts';
-import { dieWithUs, runCommand } from './run-command.ts';
+import { killOnExit, runCommand } from './run-command.ts';
 import { type Skippable, skipForWant } from './skip.ts';
 import { makeTempDir } from './temp-dir.ts';
 import { until } from './until.ts';
@@ -43,7 +43,7 @@ export async function startPostgres(t: Skippable & { after(run: () => unknown): 
   ];
   const words = ['-D', 'data', ...settings.flatMap((each) => ['-c', each])];
   const server = spawn(program('postgres'), words, { ...options, stdio: ['ignore', 'ignore', 'pipe'] });
-  dieWithUs(server);
+  killOnExit(server);
   let log = '';
   server.stderr.on('data', (text) => (log = `${log}${text}`.slice(-4000)));
   const ended = once(server, 'exit');

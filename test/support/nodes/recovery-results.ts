@@ -9,7 +9,7 @@ const file = join(import.meta.dirname, '../../../results/recovery.jsonl');
 type Cleanup = { after(run: () => void | Promise<void>): void };
 
 /** Performs a run, then records and prints its result. A failed run throws and is not recorded. */
-export async function keepRun(name: string, options: object, run: (t: Cleanup) => Promise<object>): Promise<void> {
+export async function recordRun(name: string, options: object, run: (t: Cleanup) => Promise<object>): Promise<void> {
   const cleanups: (() => void | Promise<void>)[] = [];
   const startedMs = performance.now();
   try {

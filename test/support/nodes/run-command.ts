@@ -24,7 +24,7 @@ const children = new Set<ChildProcess>();
 let watching = false;
 
 /** Makes sure that a child does not outlive this process. */
-export function dieWithUs(child: ChildProcess): void {
+export function killOnExit(child: ChildProcess): void {
   children.add(child);
   child.once('exit', () => children.delete(child));
   if (watching) return;
@@ -47,7 +47,7 @@ export function runCommand(
       cwd: options.cwd,
       stdio: ['pipe', 'pipe', 'pipe'],
     });
-    dieWithUs(child);
+    killOnExit(child);
     const out: Buffer[] = [];
     const err: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => out.push(chunk));

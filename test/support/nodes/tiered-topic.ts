@@ -62,7 +62,7 @@ export class TieredTopic {
     return (await this.client.admin.offsets([{ topic: this.name, partition: 0, at }]))[0].offset;
   }
 
-  leftDisk(): Promise<void> {
+  untilOnlyRemote(): Promise<void> {
     return until(async () => (await this.offset('earliest-local')) === this.writtenCount, `${this.name} left the disk`);
   }
 

@@ -4,7 +4,7 @@ import type {
   AssignedPartitions,
   AssignmentTask,
   Assignor,
-  TopicFacts,
+  TopicSummary,
 } from '#engine/groups/consumer/assign/types.ts';
 import { uuidFromBytes } from '#engine/protocol/uuid.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -19,11 +19,11 @@ export function topicIdOf(number: number): string {
   return uuidFromBytes(bytes, 0);
 }
 
-export function topicOf(number: number, partitions: number): TopicFacts {
+export function topicOf(number: number, partitions: number): TopicSummary {
   return { topicId: topicIdOf(number), name: `t${number}`, partitions };
 }
 
-export function topicsOf(partitions: readonly number[]): Map<string, TopicFacts> {
+export function topicsOf(partitions: readonly number[]): Map<string, TopicSummary> {
   return new Map(partitions.map((count, index) => [topicIdOf(index + 1), topicOf(index + 1, count)]));
 }
 

@@ -7,9 +7,9 @@ import type { Transport } from '#engine/base/transport.ts';
 import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
 import { Controller } from '#engine/controller/controller.ts';
 import { noController } from '#engine/controller-access/channel/channel-requests.ts';
+import type { ControllerClient } from '#engine/controller-access/channel/controller-client.ts';
 import { createControllerChannels } from '#engine/controller-access/channel/create-controller-channels.ts';
-import { ownController } from '#engine/controller-access/channel/own-controller.ts';
-import type { ToController } from '#engine/controller-access/channel/to-controller.ts';
+import { localController } from '#engine/controller-access/channel/local-controller.ts';
 import { ControllerListener } from '#engine/controller-access/listener/controller-listener.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
@@ -116,7 +116,7 @@ export class ChannelCluster {
   /** The leader as known to the brokers, or -1 for none. */
   leaderId = -1;
   readonly failures: unknown[] = [];
-  private readonly toControllers: ToController[] = [];
+  private readonly toControllers: ControllerClient[] = [];
 
   constructor(controllerIds: readonly number[]) {
     this.members = controllerIds.map((id) => new QuorumMember(id, this.clock, this.logger, () => this.leaderId));
@@ -147,7 +147,7 @@ export class ChannelCluster {
   }
 
   /** Creates a broker's controller channels. The broker shares a node with any controller that has the same ID. */
-  broker(id: number): ToController {
+  broker(id: number): ControllerClient {
     const own = this.members.find((member) => member.id === id);
     const toController = createControllerChannels({
       nodeId: id,
@@ -159,7 +159,7 @@ export class ChannelCluster {
       own:
         own === undefined
           ? noController
-          : ownController({ controller: own.controller, quorum: own, logger: this.logger }),
+          : localController({ controller: own.controller, quorum: own, logger: this.logger }),
       leaderId: () => this.leaderId,
       nodeOf: (controller) => ({ id: controller, host: 'h', port: controller }),
       connect: (node, clientId) =>

@@ -22,7 +22,7 @@ import { type ExchangePort, type Peer, Request } from '../../../engine/broker/re
 import type { BrokerServices, InternalTopic, LogDirectoryView } from '../../../engine/broker/services.ts';
 import { TrafficSample } from '../../../engine/broker/traffic-sample.ts';
 import type { TransactionRequest, TransactionResponse } from '../../../engine/broker/transaction-requests.ts';
-import { MetadataNeeds } from '../../../engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '../../../engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
 import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../../../engine/metadata/config/resolve.ts';
@@ -206,7 +206,7 @@ export class FakeBroker {
     const id = randomBytes(16).toString('base64url');
     const states = Array.from({ length: topic.partitions ?? 1 }, () => ({ ...ledHere, ...topic.state }));
     const made = { id, name, isInternal: topic.isInternal ?? false, config: new Uint8Array(0) };
-    const needs = new MetadataNeeds();
+    const needs = new RequiredCapacity();
     needs.addTopic(made, states);
     for (const segment of this.writer.reserve(needs)) this.metadata.addSegment(segment);
     this.writer.createTopic(made, states);

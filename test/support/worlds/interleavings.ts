@@ -207,11 +207,11 @@ class Run {
     const waiter: Waiter = { thread, callback: () => {} };
     this.waiters.push({ words, index, waiter });
     // Mimics the real promise with a `then` whose callback runs from the event loop.
-    return { async: true, value: new Later(waiter) };
+    return { async: true, value: new AsyncWait(waiter) };
   }
 }
 
-class Later {
+class AsyncWait {
   readonly #waiter: Waiter;
 
   constructor(waiter: Waiter) {

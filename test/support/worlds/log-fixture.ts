@@ -71,12 +71,12 @@ export function logFixture(compression: Compression = noCompression): LogFixture
 
 export const testTopicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-export type OpenChoices = Partial<Omit<OpenLogOptions, 'disk' | 'environment' | 'config'>> & {
+export type TestLogOptions = Partial<Omit<OpenLogOptions, 'disk' | 'environment' | 'config'>> & {
   readonly config?: Partial<LogConfig>;
 };
 
 /** Opens `topic-0`. With a synchronous disk, the returned promise is already settled. */
-export function openTestLog(disk: Disk, fixture: LogFixture, choices: OpenChoices = {}): Promise<PartitionLog> {
+export function openTestLog(disk: Disk, fixture: LogFixture, choices: TestLogOptions = {}): Promise<PartitionLog> {
   const { config, ...rest } = choices;
   return new Promise((resolve, reject) =>
     openLog(

@@ -6,7 +6,7 @@ import { loadMetadataRecordCodec } from '../../../engine/quorum/metadata-record-
 import { metadataLogConfig, openPartitionRaftLog } from '../../../engine/quorum/partition-raft-log.ts';
 import { RaftDriver, type RaftDriverOptions } from '../../../engine/quorum/raft-driver.ts';
 import { openRaftStorage } from '../../../engine/quorum/raft-startup.ts';
-import { defaultSnapshotSettings, type SnapshotSettings } from '../../../engine/quorum/snapshot-keeper.ts';
+import { defaultSnapshotSettings, type SnapshotSettings } from '../../../engine/quorum/snapshot-manager.ts';
 import { defaultRaftTimings, type Voter } from '../../../engine/raft/types.ts';
 import { checksum } from '../../../native-bindings/checksum.ts';
 import { waitTimeoutMs } from '../nodes/until.ts';

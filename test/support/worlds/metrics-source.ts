@@ -1,7 +1,7 @@
 /** A metrics source for tests: a running node with two shards and two log directories. */
 
 import { DirectoryHealth } from '#engine/base/directory-health.ts';
-import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { TopicRowState } from '#engine/metadata/columns/topic-writer.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
@@ -9,7 +9,7 @@ import { MetadataReader } from '#engine/metrics/metadata-reader.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import type { MetricsSource } from '#engine/metrics/metrics-source.ts';
 import { brokerState, NodeCells } from '#engine/metrics/node-cells.ts';
-import { Recent } from '#engine/metrics/recent.ts';
+import { RecentSums } from '#engine/metrics/recent-sums.ts';
 
 export interface MetricsFixture {
   readonly source: MetricsSource;
@@ -32,7 +32,7 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
   node.set('raftLeader', 1);
   node.raftRole = 'leader';
   node.set('minInsyncReplicas', 1);
-  for (let shard = 0; shard < shards; shard++) node.setOfShard(shard, 'isAlive', true);
+  for (let shard = 0; shard < shards; shard++) node.setShardField(shard, 'isAlive', true);
   const { topics } = metadata;
   const isCurrent = (row: number, generation: number): boolean =>
     topics.isLive(row) && topics.generationOf(row) === generation;
@@ -48,7 +48,7 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
     node,
     metadata,
     reader: new MetadataReader(metadata, 1),
-    recent: new Recent(),
+    recent: new RecentSums(),
     throttled: { leader: () => 7, follower: () => 8 },
     directories: ['/a', '/b'].map((path) => {
       const space = () => ({ totalBytes: 1000, usableBytes: 400 });
@@ -63,7 +63,7 @@ export function metricsSource({ sharedMs }: { readonly sharedMs: number }): Metr
   };
   for (const thread of threads) thread.listeners = source.listeners;
   const createTopic = (topic: TopicRowState, partitions: readonly PartitionState[]): number => {
-    const needs = new MetadataNeeds();
+    const needs = new RequiredCapacity();
     needs.addTopic(topic, partitions);
     for (const segment of writer.reserve(needs)) metadata.addSegment(segment);
     return writer.createTopic(topic, partitions);

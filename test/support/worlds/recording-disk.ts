@@ -75,7 +75,7 @@ export interface CrashState<M> {
   readonly description: string;
 }
 
-export interface CrashChoices {
+export interface CrashOptions {
   readonly random: Random;
   /** The maximum number of unsynced changes to drop. All others are kept. */
   readonly maxDropped: number;
@@ -94,7 +94,7 @@ export interface CrashChoices {
 export function* crashStates<M>(
   start: StoreImage,
   recorded: readonly Recorded<M>[],
-  choices: CrashChoices,
+  choices: CrashOptions,
 ): Generator<CrashState<M>> {
   const store = new SimulatedStore(start);
   const marks: M[] = [];
@@ -148,7 +148,7 @@ function applyLoosely(store: SimulatedStore, step: StoreStep): void {
   }
 }
 
-function* crashesNow(pending: readonly PendingChange[], choices: CrashChoices): Generator<readonly [string, Crash]> {
+function* crashesNow(pending: readonly PendingChange[], choices: CrashOptions): Generator<readonly [string, Crash]> {
   const keptBytes = (_change: PendingChange, bytes: number) => bytes;
   yield ['nothing unsynced kept', { survives: () => false, keptBytes }];
   if (pending.length === 0) return;
@@ -168,7 +168,7 @@ function* crashesNow(pending: readonly PendingChange[], choices: CrashChoices): 
   ];
 }
 
-function* dropSets(count: number, choices: CrashChoices): Generator<Set<number>> {
+function* dropSets(count: number, choices: CrashOptions): Generator<Set<number>> {
   const { random, maxDropped, dropsPerStep, allSubsetsUpTo = 0 } = choices;
   if (count <= allSubsetsUpTo) {
     yield* subsets(count, maxDropped, 0);

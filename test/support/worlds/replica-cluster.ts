@@ -50,7 +50,7 @@ export interface Produced {
   readonly baseOffset: number;
 }
 
-export interface ProduceChoices {
+export interface ProduceOptions {
   readonly acks?: number;
   readonly timeoutMs?: number;
   readonly client?: RpcClient;
@@ -243,7 +243,7 @@ export class ReplicaCluster {
   }
 
   /** Flips a bit in a file without the node's knowledge. */
-  turnBit(id: number, path: string, positionBytes: number, bit = 0): void {
+  flipBit(id: number, path: string, positionBytes: number, bit = 0): void {
     const disk = this.disks.get(id)!;
     const file = disk.file(path);
     const byte = Uint8Array.of(disk.contents()[path]![positionBytes]! ^ (1 << bit));
@@ -356,7 +356,7 @@ export class ReplicaCluster {
     partition: number,
     records: Uint8Array,
     onResponse: (produced: Produced | null) => void,
-    choices: ProduceChoices = {},
+    choices: ProduceOptions = {},
   ): void {
     const { acks = -1, timeoutMs = 5000, client = this.client(to) } = choices;
     const writer = new Writer();
@@ -378,7 +378,7 @@ export class ReplicaCluster {
     to: number,
     partition: number,
     records: Uint8Array,
-    choices: ProduceChoices = {},
+    choices: ProduceOptions = {},
   ): Promise<Produced | null> {
     let outcome: Produced | null | undefined;
     this.produce(to, partition, records, (produced) => void (outcome = produced), choices);

@@ -52,7 +52,7 @@ export interface ReplicaNodeOptions {
 }
 
 /** The timers of a node that was killed never fire. */
-class MortalClock implements Clock {
+class KillableClock implements Clock {
   isDead = false;
   readonly #clock: Clock;
 
@@ -81,7 +81,7 @@ export class ReplicaNode {
   readonly shards: Shard[] = [];
   readonly fullScan = new FullScan((error) => this.#options.failed(error));
   readonly #options: ReplicaNodeOptions;
-  readonly #clock: MortalClock;
+  readonly #clock: KillableClock;
   readonly #writer: SharedMetadataWriter;
   readonly #metadata: SharedMetadata;
   readonly #checkpoints: LogCheckpoints;
@@ -95,7 +95,7 @@ export class ReplicaNode {
       { rowsPerSegment: 64, bytesSegmentBytes: 65536, topicBuckets: 16 },
       options.shards,
     );
-    this.#clock = new MortalClock(options.clock);
+    this.#clock = new KillableClock(options.clock);
     this.#clientLog = new ClientLog(ClientLog.allocate(), options.logger, () => options.clock.monotonicMs());
     for (const { name, id, partitions } of options.topics) {
       this.#writer.createTopic(

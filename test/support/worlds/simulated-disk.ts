@@ -97,7 +97,7 @@ export class SimulatedDisk implements Disk {
   }
 
   file(path: string): DiskFile {
-    const file = new SimulatedFile(this, normal(path));
+    const file = new SimulatedFile(this, normalize(path));
     this.#open.add(file);
     return file;
   }
@@ -155,21 +155,21 @@ export class SimulatedDisk implements Disk {
   }
 
   size(path: string, done: Done<number>): void {
-    this.#run({ kind: 'size', path: normal(path), bytes: 0 }, -1, done, () => {
-      const node = this.#store.get(normal(path));
+    this.#run({ kind: 'size', path: normalize(path), bytes: 0 }, -1, done, () => {
+      const node = this.#store.get(normalize(path));
       return node === undefined ? -1 : node.isDirectory ? 4096 : node.content.length;
     });
   }
 
   modifiedMs(path: string, done: Done<number>): void {
-    this.#run({ kind: 'modifiedMs', path: normal(path), bytes: 0 }, -1, done, () => {
-      const node = this.#store.get(normal(path));
+    this.#run({ kind: 'modifiedMs', path: normalize(path), bytes: 0 }, -1, done, () => {
+      const node = this.#store.get(normalize(path));
       return node === undefined || node.isDirectory ? -1 : node.modifiedMs;
     });
   }
 
   list(path: string, done: Done<readonly DirectoryEntry[]>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<readonly DirectoryEntry[]>({ kind: 'list', path: name, bytes: 0 }, [], done, () => {
       const node = this.#store.get(name);
       if (node === undefined) throw new DiskError('ENOENT', 'list', name);
@@ -183,7 +183,7 @@ export class SimulatedDisk implements Disk {
 
   /** Omits every third non-empty file, as if it were too large. */
   #readDirectory(path: string, done: Done<readonly ReadEntry[]>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<readonly ReadEntry[]>({ kind: 'readDirectory', path: name, bytes: 0 }, [], done, () => {
       if (this.#store.get(name) === undefined) throw new DiskError('ENOENT', 'readDirectory', name);
       return this.#store.children(name).map((child, index) => {
@@ -197,7 +197,7 @@ export class SimulatedDisk implements Disk {
   }
 
   #writeFiles(path: string, writes: readonly SmallWrite[], done: Done<void>): void {
-    const directory = normal(path);
+    const directory = normalize(path);
     const bytes = writes.reduce((sum, write) => sum + write.bytes.length, 0);
     this.#run<void>({ kind: 'writeFiles', path: directory, bytes }, nothing, done, () => {
       for (const { name, positionBytes, bytes: content, isDurable } of writes) {
@@ -213,7 +213,7 @@ export class SimulatedDisk implements Disk {
   }
 
   readFile(path: string, maxBytes: number, done: Done<Uint8Array>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<Uint8Array>({ kind: 'readFile', path: name, bytes: 0 }, new Uint8Array(0), done, () => {
       const node = this.#store.file('readFile', name);
       if (node.content.length > maxBytes) throw new DiskError('EFBIG', 'readFile', name);
@@ -222,7 +222,7 @@ export class SimulatedDisk implements Disk {
   }
 
   replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory = true): void {
-    const name = normal(path);
+    const name = normalize(path);
     const copy = Uint8Array.from(bytes);
     const operation = { kind: 'replaceFile', path: name, bytes: copy.length } as const;
     // Replacements of a file are serialized, as the Disk interface requires, so the last call wins.
@@ -253,8 +253,8 @@ export class SimulatedDisk implements Disk {
   }
 
   rename(from: string, to: string, done: Done<void>): void {
-    const source = normal(from);
-    const target = normal(to);
+    const source = normalize(from);
+    const target = normalize(to);
     this.#run<void>({ kind: 'rename', path: source, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'move', from: source, to: target });
       for (const file of this.#open) {
@@ -267,28 +267,28 @@ export class SimulatedDisk implements Disk {
   }
 
   remove(path: string, done: Done<void>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<void>({ kind: 'remove', path: name, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'remove', path: name });
     });
   }
 
   makeDirectory(path: string, done: Done<void>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<void>({ kind: 'makeDirectory', path: name, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'makeDirectory', path: name });
     });
   }
 
   removeDirectory(path: string, done: Done<void>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<void>({ kind: 'removeDirectory', path: name, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'removeDirectory', path: name });
     });
   }
 
   syncDirectory(path: string, done: Done<void>): void {
-    const name = normal(path);
+    const name = normalize(path);
     this.#run<void>({ kind: 'syncDirectory', path: name, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'syncDirectory', path: name });
     });
@@ -296,7 +296,7 @@ export class SimulatedDisk implements Disk {
 
   /** Returns the changes that a power failure could lose now, including in-flight writes. */
   pendingChanges(): PendingChange[] {
-    return [...this.#store.pendingChanges(), ...this.#flying()];
+    return [...this.#store.pendingChanges(), ...this.#inFlightChanges()];
   }
 
   /** Returns a new disk with the state after a power failure: the durable state plus whatever `survives`. */
@@ -306,7 +306,7 @@ export class SimulatedDisk implements Disk {
 
   /** Like `crash`, but returns an image. */
   crashImage(crash: Crash = {}): StoreImage {
-    return this.#store.crashed(crash, this.#flying());
+    return this.#store.crashed(crash, this.#inFlightChanges());
   }
 
   /** Returns a new disk on which the current state is fully durable, as after a clean shutdown. */
@@ -319,7 +319,7 @@ export class SimulatedDisk implements Disk {
     return this.#store.image().files;
   }
 
-  #flying(): PendingChange[] {
+  #inFlightChanges(): PendingChange[] {
     const flying: PendingChange[] = [];
     for (const { file, positionBytes, bytes } of this.#inFlight) {
       const node = this.#store.get(file.path);
@@ -431,7 +431,7 @@ function diskOf(image: StoreImage, options: SimulatedDiskOptions): SimulatedDisk
   return new SimulatedDisk({ ...options, ...image });
 }
 
-function normal(path: string): string {
+function normalize(path: string): string {
   assert(!path.startsWith('/') && !path.split('/').includes('..'), `path ${path} is relative`);
   if (path === '.') return '';
   return path.endsWith('/') ? path.slice(0, -1) : path;

@@ -92,7 +92,7 @@ export class SimulatedStore {
         break;
       case 'move':
         if (this.get(step.from) === undefined) throw new DiskError('ENOENT', 'rename', step.from);
-        this.#needParent('rename', step.to);
+        this.#requireParent('rename', step.to);
         this.#nameChange({ kind: 'move', from: step.from, to: step.to });
         break;
       case 'remove':
@@ -174,7 +174,7 @@ export class SimulatedStore {
 
   #fileFor(path: string): FileNode {
     if (this.get(path) === undefined) {
-      this.#needParent('write', path);
+      this.#requireParent('write', path);
       this.#nameChange({ kind: 'link', path, node: new FileNode() });
     }
     return this.file('write', path);
@@ -195,7 +195,7 @@ export class SimulatedStore {
     for (const under of this.#names.under(path).sort().reverse()) this.#nameChange({ kind: 'unlink', path: under });
   }
 
-  #needParent(operation: string, path: string): void {
+  #requireParent(operation: string, path: string): void {
     if (this.get(parentOf(path))?.isDirectory !== true) throw new DiskError('ENOENT', operation, path);
   }
 

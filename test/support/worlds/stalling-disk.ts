@@ -25,14 +25,14 @@ export class StallingDisk extends ForwardingDisk {
   }
 
   protected override forward(_operation: ForwardedOperation, run: () => void): void {
-    const leftMs = this.#stallLeftMs();
-    if (leftMs <= 0 && this.#held.length === 0) {
+    const remainingMs = this.#stallLeftMs();
+    if (remainingMs <= 0 && this.#held.length === 0) {
       run();
       return;
     }
     this.stalledOperations++;
     this.#held.push(run);
-    if (this.#held.length === 1) this.#clock.schedule(Math.max(0, leftMs), () => this.#release());
+    if (this.#held.length === 1) this.#clock.schedule(Math.max(0, remainingMs), () => this.#release());
   }
 
   #stallLeftMs(): number {

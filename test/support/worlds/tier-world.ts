@@ -65,7 +65,7 @@ export class TierWorld {
   epochs = [{ epoch: 0, startOffset: 0 }];
   isLeader = true;
   fate: services.TieringStatus = 'kept';
-  fateOfOthers: services.TieringStatus = 'kept';
+  statusOfOthers: services.TieringStatus = 'kept';
   /** The base offsets of corrupt segments, and of those for which the tier has requested a repair. */
   readonly corrupt = new Set<number>();
   readonly suspected = new Set<number>();
@@ -133,7 +133,7 @@ export class TierWorld {
   }
 
   /** Asserts that all segments are finished, and that the bucket contains exactly their objects. */
-  assertTidy(): void {
+  assertNoLeftovers(): void {
     const { segments } = this;
     assert.ok(segments.every(({ state }) => state === segmentState.copyFinished));
     const keys = segments.flatMap((segment) => this.store.keysOf(segment));
@@ -161,8 +161,8 @@ export class TierWorld {
           return (...all: unknown[]) => step().then(() => member.apply(target, all).finally(step));
         },
       });
-    const { ofShard, ofTier } = linkedPair(clock);
-    this.serve(ofShard);
+    const { getShardField, ofTier } = linkedPair(clock);
+    this.serve(getShardField);
     this.tier = new Tier(config, [ofTier], {
       clock,
       checksum,
@@ -173,7 +173,7 @@ export class TierWorld {
       topic: mortal(this.topic, ['append', 'deleteBefore']),
       readSegment: ({ path, sizeBytes }) => readRecords(Number(path), sizeBytes, this.corrupt.has(Number(path))),
     });
-    ofShard.open();
+    getShardField.open();
     this.tier.start();
   }
 
@@ -189,7 +189,7 @@ export class TierWorld {
     }));
     link.serveAsync(services.fatesOf, async (all) => ({
       imageOffset: this.imageOffset,
-      fates: all.map(({ topicId }) => (topicId === partition.topicId ? this.fate : this.fateOfOthers)),
+      fates: all.map(({ topicId }) => (topicId === partition.topicId ? this.fate : this.statusOfOthers)),
     }));
     link.serveAsync(services.look, async () => {
       const { isLeader, rules, logStartOffset, localLogStartOffset, logEndOffset, epochs } = this;

@@ -40,10 +40,10 @@ test('SIGTERM also stops the child processes and removes their data', async () =
   const [code] = await once(harness, 'close');
   assert.equal(code, 143);
   assert.equal(existsSync(directory), false);
-  await gone(pid);
+  await untilExited(pid);
 });
 
 /** Waits until the process has exited, bounded only by the test timeout. */
-async function gone(pid: number): Promise<void> {
+async function untilExited(pid: number): Promise<void> {
   while (existsSync(`/proc/${pid}`)) await new Promise((done) => setTimeout(done, 10));
 }

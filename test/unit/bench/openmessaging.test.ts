@@ -3,15 +3,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findBenchmark } from '../../../bench/openmessaging/installation.ts';
-import { figuresOf, periodOf } from '../../../bench/openmessaging/reports.ts';
+import { figuresOf, parseProgressLine } from '../../../bench/openmessaging/reports.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 test("the benchmark's ten-second line yields the rate and the publish latency, not the publish delay", () => {
   const line =
     'INFO Pub rate  5012.5 msg/s /  4.9 MB/s | Pub err     0.0 err/s | Cons rate  5011.0 msg/s /  4.9 MB/s | Backlog:  0.0 K | ' +
     'Pub Latency (ms) avg:  2.1 - 50%:  1.4 - 99%: 17.3 - 99.9%: 40.0 - Max: 52.0 | Pub Delay Latency (us) avg: 80.0 - 50%: 60.0 - 99%: 900.0';
-  assert.deepEqual(periodOf(line), { 'records/s': 5012.5, 'publish p99 ms': 17.3 });
-  assert.equal(periodOf('INFO ----- Aggregated Pub Latency (ms) avg:  2.1 - 50%:  1.4'), null);
+  assert.deepEqual(parseProgressLine(line), { 'records/s': 5012.5, 'publish p99 ms': 17.3 });
+  assert.equal(parseProgressLine('INFO ----- Aggregated Pub Latency (ms) avg:  2.1 - 50%:  1.4'), null);
 });
 
 test('a report yields median rates and CPU time per GB, unless it has errors', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { soakChart } from '../../../bench/soak/chart.ts';
 import type { Timeline } from '../../../bench/soak/soak.ts';
-import { complaintsOf, verdictOf } from '../../../bench/soak/stability.ts';
+import { problemsOf, verdictOf } from '../../../bench/soak/stability.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
 /** One series, sampled every ten seconds. */
@@ -22,7 +22,7 @@ test('a series that levels off, oscillates or has a few spikes is stable', () =>
 });
 
 test('steady growth is detected despite oscillation or a large baseline', () => {
-  assert.deepEqual(complaintsOf(scenarioOf('groups', (at) => at)), ['groups grows from 150 to 350']);
+  assert.deepEqual(problemsOf(scenarioOf('groups', (at) => at)), ['groups grows from 150 to 350']);
   assert.match(verdictOf(scenarioOf('table, KB', (at) => at + (at % 30) * 5)), /^table, KB grows/);
   assert.match(verdictOf(scenarioOf('resident memory, MB', (at) => 200 + at / 5)), /^resident memory, MB grows/);
 });
@@ -34,7 +34,7 @@ test('a short run gives no verdict on growth', () => {
 test('a periodic task may fail occasionally, but not often or always', () => {
   const tally = (done: number, failed: number) => ({ done, failed, lastSetback: 'refused' });
   const tallies = { seldom: tally(100, 5), often: tally(100, 30), always: tally(0, 1) };
-  assert.deepEqual(complaintsOf({ ...scenarioOf('groups', () => 1), tallies }), [
+  assert.deepEqual(problemsOf({ ...scenarioOf('groups', () => 1), tallies }), [
     'often failed 30 of 130 times, at last with: refused',
     'always failed 1 of 1 times, at last with: refused',
   ]);

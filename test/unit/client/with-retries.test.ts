@@ -12,13 +12,13 @@ function failing(errors: Error[], options?: RetryOptions): Promise<boolean> {
   }, options);
 }
 
-const coded = (code: number) => new KafkaError(code, 'test');
+const kafkaError = (code: number) => new KafkaError(code, 'test');
 
 test('retriable errors are retried', async () => {
   assert.equal(await failing([]), false);
   const errors = [
-    coded(errorCode.NOT_LEADER_OR_FOLLOWER),
-    coded(errorCode.BROKER_NOT_AVAILABLE),
+    kafkaError(errorCode.NOT_LEADER_OR_FOLLOWER),
+    kafkaError(errorCode.BROKER_NOT_AVAILABLE),
     new NoResponse('timeout', 'slow'),
   ];
   assert.equal(await failing(errors), true);
@@ -26,9 +26,12 @@ test('retriable errors are retried', async () => {
 
 test('other errors, fatal codes, the timeout and the signal end the retries', async () => {
   const corrupt = errorCode.CORRUPT_MESSAGE;
-  await assert.rejects(failing([coded(errorCode.TOPIC_AUTHORIZATION_FAILED)]), /AUTHORIZATION/);
+  await assert.rejects(failing([kafkaError(errorCode.TOPIC_AUTHORIZATION_FAILED)]), /AUTHORIZATION/);
   await assert.rejects(failing([new NoResponse('closed', 'closed')]), NoResponse);
-  await assert.rejects(failing([coded(corrupt)], { fatalCodes: [corrupt] }), /CORRUPT/);
-  await assert.rejects(failing([coded(corrupt), coded(corrupt), coded(corrupt)], { timeoutMs: 0 }), /CORRUPT/);
-  await assert.rejects(failing([coded(corrupt)], { signal: AbortSignal.abort() }), { name: 'AbortError' });
+  await assert.rejects(failing([kafkaError(corrupt)], { fatalCodes: [corrupt] }), /CORRUPT/);
+  await assert.rejects(
+    failing([kafkaError(corrupt), kafkaError(corrupt), kafkaError(corrupt)], { timeoutMs: 0 }),
+    /CORRUPT/,
+  );
+  await assert.rejects(failing([kafkaError(corrupt)], { signal: AbortSignal.abort() }), { name: 'AbortError' });
 });

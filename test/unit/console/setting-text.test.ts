@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { plainDocumentation, readableValue, typedValue } from '../../../console/setting-text.ts';
+import { plainDocumentation, readableValue, toConfigUnit } from '../../../console/setting-text.ts';
 
 test('durations and sizes are shown in readable units', () => {
   const cases = [
@@ -32,7 +32,7 @@ test('a unit is converted only where the result is exact', () => {
     ['segment.bytes', '1.5MiB', '1572864'],
     ['broker.rack', '1d', '1d'],
   ] as const;
-  for (const [name, text, value] of cases) assert.equal(typedValue(name, text), value, text);
+  for (const [name, text, value] of cases) assert.equal(toConfigUnit(name, text), value, text);
 });
 
 test('documentation loses its markup, and keeps placeholders', () => {

@@ -1,4 +1,4 @@
-import { WrittenNumber } from '../../../gateway/http/json-text.ts';
+import { RawNumber } from '../../../gateway/http/json-text.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 
 /** Generates random Avro schemas, a few of them invalid, and small changes to them. */
@@ -52,7 +52,7 @@ export class AvroSchemas {
       default: {
         const name = this.#one(['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string']);
         const decimal = { scale: this.#one([0, 2]), precision: 4, type: 'bytes', logicalType: 'decimal' };
-        const attributes = { type: name, name: 'x', b: new WrittenNumber('2.50'), a: { d: 1, c: 1e-7 } };
+        const attributes = { type: name, name: 'x', b: new RawNumber('2.50'), a: { d: 1, c: 1e-7 } };
         return this.#one([name, name, name, { type: name }, { logicalType: 'date', type: name }, decimal, attributes]);
       }
     }
@@ -102,11 +102,11 @@ export class AvroSchemas {
   #fallback(type: unknown): object {
     const values: Record<string, unknown> = {
       int: 1,
-      long: this.#one([2, 2, new WrittenNumber('-9223372036854775808'), new WrittenNumber('9223372036854775808')]),
+      long: this.#one([2, 2, new RawNumber('-9223372036854775808'), new RawNumber('9223372036854775808')]),
       string: 's',
       bytes: 'ÿ',
       boolean: true,
-      double: this.#one([1, 1.5, '1e3', 'NaN', new WrittenNumber('0.0'), new WrittenNumber('1e10')]),
+      double: this.#one([1, 1.5, '1e3', 'NaN', new RawNumber('0.0'), new RawNumber('1e10')]),
       float: this.#one([0.1, '-Infinity', 16777217]),
       null: null,
     };

@@ -13,7 +13,7 @@ type Given = string | object;
 const textOf = (schema: Given): string => (typeof schema === 'string' ? schema : JSON.stringify(schema));
 
 /** Validates byte payloads against a schema. */
-function misfitsOf(schemaType: SchemaType, schema: Given, others: Readonly<Record<string, Given>> = {}) {
+function mismatchesOf(schemaType: SchemaType, schema: Given, others: Readonly<Record<string, Given>> = {}) {
   const dependencies = Object.entries(others).map(
     ([name, text]): Dependency => ({ name, schemaType, schema: textOf(text), references: [] }),
   );
@@ -38,7 +38,7 @@ test('an Avro value of every type is valid, and no truncation of it is', () => {
       { name: 'next', type: ['null', 'All'], default: null },
     ],
   };
-  const find = misfitsOf('AVRO', schema);
+  const find = mismatchesOf('AVRO', schema);
   const value = {
     none: null,
     int: -(2 ** 31),
@@ -70,9 +70,10 @@ test('an Avro validation error includes the path', () => {
     [{ type: 'array', items: 'null' }, [0x80, 0x89, 0x7a, 0], 'a: it has 1000000 empty values'],
     ['long', Array(11).fill(0x80), 'a: a number is longer than 64 bits'],
   ];
-  for (const [type, bytes, reason] of cases) assert.equal(misfitsOf('AVRO', field(type))(Buffer.from(bytes)), reason);
+  for (const [type, bytes, reason] of cases)
+    assert.equal(mismatchesOf('AVRO', field(type))(Buffer.from(bytes)), reason);
   const tree = { type: 'record', name: 'T', fields: [{ name: 'next', type: ['null', 'T'] }] };
-  assert.match(misfitsOf('AVRO', tree)(new Uint8Array(100_000).fill(2))!, /it has more than 500 levels$/);
+  assert.match(mismatchesOf('AVRO', tree)(new Uint8Array(100_000).fill(2))!, /it has more than 500 levels$/);
 });
 
 test('for any bytes, validation is at least as strict as the decoder', () => {
@@ -82,13 +83,13 @@ test('for any bytes, validation is at least as strict as the decoder', () => {
   let fitting = 0;
   for (let round = 0; round < 50; round++) {
     const { writer } = schemas.pair();
-    const parsed = tried(() => parseAvro(writer, [], false));
+    const parsed = tryOrUndefined(() => parseAvro(writer, [], false));
     if (parsed === undefined) continue;
-    const find = misfitsOf('AVRO', writer);
+    const find = mismatchesOf('AVRO', writer);
     for (let length = 0; length < 20; length++) {
       const bytes = Buffer.from(Array.from({ length }, () => random.below([1, 3, 256][length % 3]!)));
       const misfit = find(bytes);
-      const isDecoded = tried(() => ({ value: parsed.decode(bytes) })) !== undefined;
+      const isDecoded = tryOrUndefined(() => ({ value: parsed.decode(bytes) })) !== undefined;
       if (misfit === null) fitting++;
       assert.ok(isDecoded === (misfit === null) || (isDecoded && stricter.test(misfit!)), `${writer} ${misfit}`);
     }
@@ -96,7 +97,7 @@ test('for any bytes, validation is at least as strict as the decoder', () => {
   assert.ok(fitting > 10, `${fitting} fit`);
 });
 
-function tried<Result>(work: () => Result): Result | undefined {
+function tryOrUndefined<Result>(work: () => Result): Result | undefined {
   try {
     return work();
   } catch {
@@ -105,9 +106,9 @@ function tried<Result>(work: () => Result): Result | undefined {
 }
 
 test('plain Avro bytes have no length prefix, and Avro types may come from other schemas', () => {
-  assert.equal(misfitsOf('AVRO', '"bytes"')('anything'), null);
+  assert.equal(mismatchesOf('AVRO', '"bytes"')('anything'), null);
   const user = { type: 'record', name: 'a.User', fields: [{ name: 'name', type: 'string' }] };
-  const find = misfitsOf('AVRO', { type: 'array', items: 'a.User' }, { 'a.User': user });
+  const find = mismatchesOf('AVRO', { type: 'array', items: 'a.User' }, { 'a.User': user });
   assert.equal(find(Buffer.from([2, 2, 0x78, 0])), null);
   assert.equal(find(Buffer.from([2, 6, 0x78, 0])), 'name: unexpected end of data');
 });
@@ -124,7 +125,7 @@ const other = 'syntax = "proto3"; message Other { uint32 id = 1; }';
 
 test('a Protobuf value of every type is valid, and a corrupt one is not', () => {
   const dependency: Dependency = { name: 'other.proto', schemaType: 'PROTOBUF', schema: other, references: [] };
-  const find = misfitsOf('PROTOBUF', proto, { 'other.proto': other });
+  const find = mismatchesOf('PROTOBUF', proto, { 'other.proto': other });
   const value = { name: 'ä', count: '-5', list: [1, -2], others: { x: { id: 7 } }, part: 0.5, kind: 1, fours: [1, 2] };
   const bytes = parseProtobuf(proto, [dependency]).encode({ ...value, next: value });
   assert.equal(find(bytes), null);
@@ -134,7 +135,7 @@ test('a Protobuf value of every type is valid, and a corrupt one is not', () => 
 });
 
 test('Protobuf message indexes precede the value or are in the header', () => {
-  const find = misfitsOf('PROTOBUF', proto, { 'other.proto': other });
+  const find = mismatchesOf('PROTOBUF', proto, { 'other.proto': other });
   const yes = Buffer.from([8, 1]);
   assert.equal(find(Buffer.from([4, 0, 0, ...yes])), null);
   assert.equal(find(yes, Buffer.from([4, 0, 0])), null);
@@ -146,7 +147,7 @@ test('Protobuf message indexes precede the value or are in the header', () => {
 test('a Protobuf value may have unknown fields, and must have the required ones', () => {
   const group =
     'syntax = "proto2"; message M { required int32 id = 1; optional group G = 2 { optional string s = 1; } }';
-  const find = misfitsOf('PROTOBUF', group);
+  const find = mismatchesOf('PROTOBUF', group);
   assert.equal(find(Buffer.from([0, 8, 1, 19, 10, 1, 0x78, 20])), null);
   assert.equal(find(Buffer.from([0, 8, 1, 19, 10, 1, 0x78])), 'unexpected end of data');
   assert.equal(find(Buffer.from([0, 19, 20])), 'the required field id is missing');
@@ -164,7 +165,7 @@ test('JSON values are validated against their schema, with drafts and references
     required: ['total', 'toString'],
   };
   const user = { type: 'object', properties: { name: { type: 'string', pattern: '^[\\w\\-]+$' } } };
-  const find = misfitsOf('JSON', order, { 'user.json': user });
+  const find = mismatchesOf('JSON', order, { 'user.json': user });
   assert.equal(find('{"total": 5, "toString": 1, "buyer": {"name": "a-b"}}'), null);
   assert.equal(find('{"total": 5}'), 'it must have the property toString');
   assert.equal(find('{"total": 0, "toString": 1}'), '/total must be > 0');
@@ -176,16 +177,16 @@ test('JSON values are validated against their schema, with drafts and references
     prefixItems: [{ type: 'string' }],
     items: false,
   };
-  assert.equal(misfitsOf('JSON', tuple)('["a"]'), null);
-  assert.equal(misfitsOf('JSON', tuple)('["a", 1]'), '/1 must not be present');
+  assert.equal(mismatchesOf('JSON', tuple)('["a"]'), null);
+  assert.equal(mismatchesOf('JSON', tuple)('["a", 1]'), '/1 must not be present');
 });
 
 test('JSON schemas may reference other schemas by URL, and themselves', () => {
   const tree = { $id: 'http://a/tree.json', type: 'object', properties: { next: { $ref: 'http://a/tree.json' } } };
-  const find = misfitsOf('JSON', { items: { $ref: 'http://a/tree.json#' } }, { 'tree.json': tree });
+  const find = mismatchesOf('JSON', { items: { $ref: 'http://a/tree.json#' } }, { 'tree.json': tree });
   assert.equal(find('[{"next": {"next": {}}}]'), null);
   assert.equal(find('[{"next": {"next": 5}}]'), '/0/next/next must be object');
-  assert.throws(() => misfitsOf('JSON', { $ref: 'nowhere.json' }), /there is no schema nowhere.json/);
+  assert.throws(() => mismatchesOf('JSON', { $ref: 'nowhere.json' }), /there is no schema nowhere.json/);
 });
 
 test('each JSON Schema keyword has its own error message', () => {
@@ -206,7 +207,7 @@ test('each JSON Schema keyword has its own error message', () => {
     [{ anyOf: [{ properties: { a: true } }], unevaluatedProperties: false }, '{"b": 1}', '/b must not be present'],
   ];
   for (const [schema, value, reason] of cases)
-    assert.equal(misfitsOf('JSON', { $schema: 'draft/2020-12', ...schema })(value), reason, JSON.stringify(schema));
+    assert.equal(mismatchesOf('JSON', { $schema: 'draft/2020-12', ...schema })(value), reason, JSON.stringify(schema));
 });
 
 test('an outer schema overrides the dynamic anchor of an inner one', () => {
@@ -221,7 +222,7 @@ test('an outer schema overrides the dynamic anchor of an inner one', () => {
     $ref: 'http://a/tree',
     unevaluatedProperties: false,
   };
-  const find = misfitsOf('JSON', strict, { tree });
+  const find = mismatchesOf('JSON', strict, { tree });
   assert.equal(find('{"next": {"next": {}}}'), null);
   assert.equal(find('{"next": {"other": {}}}'), '/next/other must not be present');
 });
@@ -230,7 +231,7 @@ test('a schema with very many properties is validated like any other', () => {
   const properties = Object.fromEntries(
     Array.from({ length: 10_000 }, (_, index) => [`f${index}`, { type: 'string' }]),
   );
-  assert.equal(misfitsOf('JSON', { properties })('{"f7": "", "f9999": 5}'), '/f9999 must be string');
+  assert.equal(mismatchesOf('JSON', { properties })('{"f7": "", "f9999": 5}'), '/f9999 must be string');
 });
 
 test('fully encrypted payloads are accepted', () => {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
 import { type Compression, CompressionError, compressionCodec } from '../../../engine/base/codec.ts';
 import { batchLimits } from '../../../engine/base/limits.ts';
-import { inflateBriefly, inflatesBriefly } from '../../../native-bindings/brief-inflate.ts';
+import { canInflateInline, inflateInline } from '../../../native-bindings/brief-inflate.ts';
 import { staleNatives } from '../../../native-bindings/build.ts';
 import { compression, plainCompression } from '../../../native-bindings/compression.ts';
 import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
@@ -46,7 +46,7 @@ const behindIt = fc
 describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }, () => {
   test('the binary is built from the current source, with all codecs', () => {
     assert.ok(!staleNatives().includes('inflate'), 'type `npm run natives`');
-    for (const name of codecs) assert.ok(inflatesBriefly(compressionCodec[name]), name);
+    for (const name of codecs) assert.ok(canInflateInline(compressionCodec[name]), name);
   });
 
   for (const name of codecs) {
@@ -57,7 +57,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
       await fc.assert(
         fc.asyncProperty(repetitive, fc.nat(1), async (bytes, kind) => {
           const deflated = await deflaters[kind]!.compress(codec, bytes, undefined);
-          assert.equal(Buffer.compare(inflateBriefly(codec, deflated), bytes), 0);
+          assert.equal(Buffer.compare(inflateInline(codec, deflated), bytes), 0);
         }),
         { numRuns: 150 },
       );
@@ -67,10 +67,10 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
       const bytes = Buffer.from('the quick brown fox '.repeat(limitBytes / 20 + 1)).subarray(0, limitBytes + 1);
       for (const one of deflaters) {
         const deflated = await one.compress(codec, bytes.subarray(0, limitBytes), undefined);
-        assert.equal(Buffer.compare(inflateBriefly(codec, deflated), bytes.subarray(0, limitBytes)), 0);
+        assert.equal(Buffer.compare(inflateInline(codec, deflated), bytes.subarray(0, limitBytes)), 0);
         const larger = await one.compress(codec, bytes, undefined);
         assert.equal(
-          outcome(() => inflateBriefly(codec, larger)),
+          outcome(() => inflateInline(codec, larger)),
           'too-large',
         );
       }
@@ -78,7 +78,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
 
     test(`${name}: bombs are stopped`, () => {
       for (const { name: what, bytes } of bombs(name))
-        assert.equal(typeof outcome(() => inflateBriefly(codec, bytes)), 'string', what);
+        assert.equal(typeof outcome(() => inflateInline(codec, bytes)), 'string', what);
     });
 
     test(`${name}: corrupt input gives the same result as in TypeScript`, async () => {
@@ -98,7 +98,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
             // The trailing bytes are not mutated, because they could then look like the start of a frame.
             for (const { at, byte } of changes) deflated[at % whole.length] = byte;
             const damaged = deflated.subarray(0, truncateAt % 4 === 0 ? truncateAt % deflated.length : deflated.length);
-            const ours = outcome(() => inflateBriefly(codec, damaged));
+            const ours = outcome(() => inflateInline(codec, damaged));
             const theirs = outcome(() => plainCompression.decompress(codec, damaged, limitBytes));
             if (typeof ours !== 'string' || typeof theirs !== 'string') assert.deepEqual(ours, theirs);
             if (typeof ours === 'string') refused++;
@@ -123,7 +123,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
         const [first, last] = [letters(14, 1), letters(14, 200)];
         const block = [0xe0, ...first, 14, 0, token, ...literal, offset, 0, ...more, 0xe0, ...last];
         const frame = Buffer.concat([head, Buffer.from([block.length, 0, 0, 0, ...block, 0, 0, 0, 0])]);
-        const ours = outcome(() => inflateBriefly(compressionCodec.lz4, frame));
+        const ours = outcome(() => inflateInline(compressionCodec.lz4, frame));
         assert.equal(ours === 'corrupt', offset === 0 || offset > 18 + literal.length);
         assert.deepEqual(
           ours,
@@ -159,7 +159,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
       [frame(sum(block), sum(content), 0x74, empty), 'corrupt'],
     ] as const) {
       assert.deepEqual(
-        outcome(() => inflateBriefly(compressionCodec.lz4, bytes)),
+        outcome(() => inflateInline(compressionCodec.lz4, bytes)),
         wanted,
       );
       assert.deepEqual(
@@ -187,7 +187,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
         const skipped = Buffer.from([0x5f, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7]);
         for (const bytes of [frame, Buffer.concat([zstdCompressSync(Buffer.alloc(0)), skipped, frame])]) {
           for (const inflate of [
-            () => inflateBriefly(compressionCodec.zstd, bytes),
+            () => inflateInline(compressionCodec.zstd, bytes),
             () => plainCompression.decompress(compressionCodec.zstd, bytes, limitBytes),
           ]) {
             const came = outcome(inflate);

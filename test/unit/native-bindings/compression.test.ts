@@ -38,7 +38,7 @@ function isReason(reason: CompressionError['reason']) {
   return (error: unknown) => error instanceof CompressionError && error.reason === reason;
 }
 
-function same(actual: Uint8Array, expected: Uint8Array): void {
+function assertSameBytes(actual: Uint8Array, expected: Uint8Array): void {
   assert.equal(Buffer.compare(actual, expected), 0);
 }
 
@@ -59,8 +59,8 @@ for (const name of codecs) {
         test(`${what} round-trips through either implementation, with a limit of exactly its size`, async () => {
           const deflated = await ours.compress(codec, bytes, undefined);
           for (const [, other] of kinds) {
-            same(other.decompress(codec, deflated, bytes.length), bytes);
-            same(other.decompress(codec, deflated, 10 * mib), bytes);
+            assertSameBytes(other.decompress(codec, deflated, bytes.length), bytes);
+            assertSameBytes(other.decompress(codec, deflated, 10 * mib), bytes);
           }
           if (bytes.length > 0) {
             assert.throws(() => ours.decompress(codec, deflated, bytes.length - 1), isReason('too-large'));
@@ -75,7 +75,7 @@ for (const name of codecs) {
         const deflated = await ours.compress(codec, shared, undefined);
         const sharedDeflated = new Uint8Array(new SharedArrayBuffer(deflated.length));
         sharedDeflated.set(deflated);
-        same(ours.decompress(codec, sharedDeflated, mib), bytes);
+        assertSameBytes(ours.decompress(codec, sharedDeflated, mib), bytes);
       });
 
       test('garbage and truncated input throw only CompressionError', async () => {
@@ -119,9 +119,9 @@ function damaged(good: Uint8Array): fc.Arbitrary<Uint8Array> {
 
 test('codec none passes bytes through, up to the limit', async () => {
   const bytes = Uint8Array.of(1, 2, 3);
-  same(compression.decompress(compressionCodec.none, bytes, 3), bytes);
+  assertSameBytes(compression.decompress(compressionCodec.none, bytes, 3), bytes);
   assert.throws(() => compression.decompress(compressionCodec.none, bytes, 2), isReason('too-large'));
-  same(await compression.compress(compressionCodec.none, bytes, undefined), bytes);
+  assertSameBytes(await compression.compress(compressionCodec.none, bytes, undefined), bytes);
 });
 
 test('compression levels are passed to gzip, lz4 and zstd', async () => {
@@ -138,7 +138,7 @@ test('compression levels are passed to gzip, lz4 and zstd', async () => {
       const loose = await ours.compress(codec, bytes, low);
       const tight = await ours.compress(codec, bytes, high);
       assert(tight.length < loose.length, `${codec}: ${tight.length} < ${loose.length}`);
-      same(ours.decompress(codec, tight, mib), bytes);
+      assertSameBytes(ours.decompress(codec, tight, mib), bytes);
     }
   }
 });
@@ -157,7 +157,7 @@ test('concatenated snappy streams, gzip members and zstd frames are accepted', a
   for (const [, ours] of kinds) {
     for (const codec of [compressionCodec.snappy, compressionCodec.gzip, compressionCodec.zstd]) {
       const both = [await ours.compress(codec, one, undefined), await ours.compress(codec, two, undefined)];
-      same(ours.decompress(codec, Buffer.concat(both), mib), Buffer.concat([one, two]));
+      assertSameBytes(ours.decompress(codec, Buffer.concat(both), mib), Buffer.concat([one, two]));
     }
   }
 });
@@ -196,6 +196,6 @@ test("Apache Kafka and Millrace decompress each other's output", async (t) => {
   responses.slice(ours.length).forEach((response, index) => {
     const bytes = Buffer.from(response.batch ?? '', 'base64').subarray(batchHeaderBytes);
     const codec: CompressionCodec = compressionCodec[javaCodecs[index].codec as (typeof codecs)[number]];
-    for (const [, kind] of kinds) same(kind.decompress(codec, bytes, plain.length), plain);
+    for (const [, kind] of kinds) assertSameBytes(kind.decompress(codec, bytes, plain.length), plain);
   });
 });

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { laterNative, loadPrebuilt, missingNatives } from '../../../native-bindings/load-native.ts';
+import { lazyNative, loadPrebuilt, missingNatives } from '../../../native-bindings/load-native.ts';
 
 const require = createRequire(import.meta.url);
 
 test('a package is resolved immediately and loaded on first use', () => {
   const name = 'snappy';
   const path = require.resolve(name);
-  const found = laterNative<{ compressSync: unknown }>(name);
+  const found = lazyNative<{ compressSync: unknown }>(name);
   assert.notEqual(found, null);
   assert.equal(require.cache[path], undefined);
   const loaded = found!.load();
@@ -19,10 +19,10 @@ test('a package is resolved immediately and loaded on first use', () => {
 });
 
 test('a missing package is reported immediately, and a broken one on first use', async () => {
-  assert.equal(laterNative('no-such-package'), null);
+  assert.equal(lazyNative('no-such-package'), null);
   assert.match(missingNatives().at(-1)!, /^no-such-package: Cannot find module/);
   // This resolves, but cannot be required because it is not JavaScript.
-  const broken = laterNative('#native/records.c');
+  const broken = lazyNative('#native/records.c');
   assert.notEqual(broken, null);
   const warning = once(process, 'warning');
   assert.equal(broken!.load(), null);

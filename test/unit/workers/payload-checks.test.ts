@@ -20,7 +20,7 @@ const memory = SchemaIds.allocate();
 const publisher = new SchemaPublisher(memory, new MemoryLogger());
 const state = new RegistryState(publisher.changed.bind(publisher));
 const ids = new SchemaIds(memory);
-ids.finishReading();
+ids.markLoaded();
 const responses = new SchemaResponses(ids.address, state);
 after(() => responses[Symbol.dispose]());
 

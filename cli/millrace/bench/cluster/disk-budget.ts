@@ -22,8 +22,8 @@ export class DiskBudget {
   }
 
   static async of(client: Client, brokers: readonly number[], maxBytes: number | undefined): Promise<DiskBudget> {
-    const delayMs = await unlessRefused(deleteDelayOf(client, brokers[0]));
-    const limit = maxBytes ?? (await unlessRefused(defaultLimitOf(client, brokers))) ?? fallback.maxBytes;
+    const delayMs = await nullOnKafkaError(deleteDelayOf(client, brokers[0]));
+    const limit = maxBytes ?? (await nullOnKafkaError(defaultLimitOf(client, brokers))) ?? fallback.maxBytes;
     return new DiskBudget(limit, delayMs ?? fallback.deleteDelayMs);
   }
 
@@ -64,7 +64,7 @@ async function defaultLimitOf(client: Client, brokers: readonly number[]): Promi
 }
 
 /** The user may lack the ACL, and a managed service may not serve the request. */
-async function unlessRefused<T>(request: Promise<T>): Promise<T | null> {
+async function nullOnKafkaError<T>(request: Promise<T>): Promise<T | null> {
   try {
     return await request;
   } catch (error) {

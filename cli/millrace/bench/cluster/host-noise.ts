@@ -1,6 +1,6 @@
 /** Detects other processes and CPU steal during a measurement. Reads /proc, so it works only on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { show } from '../results/figures.ts';
+import { formatNumber } from '../results/figures.ts';
 import { statFields, ticksPerSecond } from './process-stats.ts';
 
 /** An idle system uses fewer cores than this. */
@@ -62,8 +62,8 @@ export function monitorMachine(): () => string[] {
     const cores = (after.others - before.others) / ticksPerSecond() / ((after.atMs - before.atMs) / 1000);
     const stolen = (after.stolen - before.stolen) / Math.max(1, after.all - before.all);
     return [
-      ...(cores > maxOtherCores ? [`other programs used ${show(cores)} cores.`] : []),
-      ...(stolen > maxStolen ? [`CPU steal was ${show(stolen * 100)}%.`] : []),
+      ...(cores > maxOtherCores ? [`other programs used ${formatNumber(cores)} cores.`] : []),
+      ...(stolen > maxStolen ? [`CPU steal was ${formatNumber(stolen * 100)}%.`] : []),
     ];
   };
 }

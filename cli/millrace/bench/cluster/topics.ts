@@ -32,7 +32,7 @@ export class RunTopics {
   readonly groups = new Set<string>();
   private readonly client: Client;
   private readonly existing = new Set<string>();
-  private named = 0;
+  private nameCount = 0;
 
   constructor(client: Client, prefix: string) {
     this.client = client;
@@ -40,7 +40,7 @@ export class RunTopics {
   }
 
   newName(): string {
-    return `${this.prefix}${this.named++}`;
+    return `${this.prefix}${this.nameCount++}`;
   }
 
   /** Throws KafkaError or NoResponse. */

@@ -62,17 +62,17 @@ export class Generator implements AsyncDisposable {
   /** Resolves during `produce`, when the consumers have caught up. Null if the producers ended first. */
   async drained(): Promise<Phase | null> {
     const phases = await Promise.all(this.active.map((thread) => thread.call('drained')));
-    return phases.every((phase) => phase !== null) ? joined(phases) : null;
+    return phases.every((phase) => phase !== null) ? mergePhases(phases) : null;
   }
 
   /** Resolves when the last record has been acknowledged. */
   async produce(): Promise<Phase> {
-    return joined(await Promise.all(this.active.map((thread) => thread.call('produce'))));
+    return mergePhases(await Promise.all(this.active.map((thread) => thread.call('produce'))));
   }
 
   /** Resolves when the last record has been read, or is lost. */
   async consume(): Promise<Phase> {
-    return joined(await Promise.all(this.active.map((thread) => thread.call('consume'))));
+    return mergePhases(await Promise.all(this.active.map((thread) => thread.call('consume'))));
   }
 
   /** Makes `produce` end early. */
@@ -121,7 +121,7 @@ export class Generator implements AsyncDisposable {
   }
 }
 
-function joined(phases: readonly Phase[]): Phase {
+function mergePhases(phases: readonly Phase[]): Phase {
   return {
     records: phases.reduce((sum, { records }) => sum + records, 0),
     seconds: Math.max(...phases.map(({ seconds }) => seconds)),

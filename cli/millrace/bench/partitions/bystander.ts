@@ -17,7 +17,7 @@ const workload: Workload = {
 };
 const times = { durationMs: Number.POSITIVE_INFINITY, leadInMs: 0, graceMs: stallTimeoutMs, lossTimeoutMs: 10_000 };
 
-export interface Observed {
+export interface BystanderResult {
   /** The time from each record's due time to its acknowledgement. */
   readonly latency: Histogram;
   readonly verified: Verification;
@@ -54,7 +54,7 @@ export class Bystander {
   }
 
   /** Sends 200 records per second while the work runs. */
-  async during(work: () => Promise<unknown>): Promise<Observed> {
+  async during(work: () => Promise<unknown>): Promise<BystanderResult> {
     const { generator, signal } = this.session;
     const { bootstrap, properties, topics, disk } = this.target;
     const partitions = await topics.open([this.topic], signal);

@@ -7,7 +7,7 @@ import { Writer } from '../../../../engine/protocol/writer.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { clientSettings } from '../../../kit/connect.ts';
 import type { BenchTarget } from '../cluster/target.ts';
-import { show } from '../results/figures.ts';
+import { formatNumber } from '../results/figures.ts';
 import { isExpected, type Session } from '../session.ts';
 import type { Bystander } from './bystander.ts';
 import type { PartitionSet } from './partition-set.ts';
@@ -25,20 +25,24 @@ export interface StressRun {
   readonly description: string;
 }
 
-export interface Grown {
+export interface GrowthResult {
   readonly createSeconds: number;
   readonly maxBystanderMs: number;
 }
 
 /** Adds a measurement for each count. Returns null if a limit was reached. */
-export async function grow(stage: StressRun, counts: readonly number[], maxLatencyMs: number): Promise<Grown | null> {
+export async function grow(
+  stage: StressRun,
+  counts: readonly number[],
+  maxLatencyMs: number,
+): Promise<GrowthResult | null> {
   const { session, target, partitions, bystander } = stage;
   const name = `Growth to ${countText(counts.at(-1)!, 'partition')}`;
   const cluster = target.facts.name;
   let [createSeconds, maxBystanderMs] = [0, 0];
   try {
     for (const partitionCount of counts) {
-      session.monitor.step(name, `${cluster}, creating up to ${show(partitionCount)}`);
+      session.monitor.step(name, `${cluster}, creating up to ${formatNumber(partitionCount)}`);
       const startedAtMs = Date.now();
       const { latency, verified } = await bystander.during(async () => {
         const startMs = performance.now();
@@ -59,7 +63,10 @@ export async function grow(stage: StressRun, counts: readonly number[], maxLaten
       session.measurements.push({ name, cluster, workload, rounds, warnings: [], verified, partitionCount });
       maxBystanderMs = Math.max(maxBystanderMs, figures['bystander max ms']);
       if (figures['bystander p99 ms'] > maxLatencyMs && partitionCount < counts.at(-1)!) {
-        return limitReached(stage, `the bystander's p99 latency exceeded --max-latency (${show(maxLatencyMs)} ms)`);
+        return limitReached(
+          stage,
+          `the bystander's p99 latency exceeded --max-latency (${formatNumber(maxLatencyMs)} ms)`,
+        );
       }
     }
   } catch (error) {

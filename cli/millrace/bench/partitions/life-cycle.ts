@@ -10,7 +10,7 @@ import { chunksOf } from '../cluster/topics.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Verification } from '../results/report.ts';
 import { totalOf } from '../results/summary.ts';
-import type { Grown, StressRun } from './growth.ts';
+import type { GrowthResult, StressRun } from './growth.ts';
 import { stallTimeoutMs } from './partition-set.ts';
 
 /** The number of partitions whose first write is timed individually. */
@@ -26,7 +26,7 @@ export interface LifeCyclePlan {
 }
 
 export class LifeCycle {
-  private readonly stage: StressRun;
+  private readonly stressRun: StressRun;
   private readonly plan: LifeCyclePlan;
   private readonly inUse: readonly number[];
   private readonly figures: Record<string, number> = {};
@@ -34,14 +34,14 @@ export class LifeCycle {
   private readonly checks: Verification[] = [];
 
   constructor(stage: StressRun, plan: LifeCyclePlan) {
-    this.stage = stage;
+    this.stressRun = stage;
     this.plan = plan;
     this.inUse = stage.partitions.sample(plan.inUse);
   }
 
   /** Adds one measurement, with the figures so far if a step fails. */
-  async measure(grown: Grown): Promise<void> {
-    const { session, target, partitions, description } = this.stage;
+  async measure(grown: GrowthResult): Promise<void> {
+    const { session, target, partitions, description } = this.stressRun;
     const { victim, reassigned } = this.plan;
     const startedAtMs = Date.now();
     this.figures['create s'] = grown.createSeconds;
@@ -49,8 +49,8 @@ export class LifeCycle {
     try {
       await this.writeFirstRecords();
       if (target.local === null) return;
-      this.noteMemory(target.local, 'memory of all nodes MB');
-      if (victim !== null) await this.loseNode(target.local, victim);
+      this.recordMemory(target.local, 'memory of all nodes MB');
+      if (victim !== null) await this.killNode(target.local, victim);
       if (reassigned > 0) await this.reassign(target.local);
       await this.restart(target.local, 'SIGTERM');
       if (victim === null) await this.restart(target.local, 'SIGKILL');
@@ -68,7 +68,7 @@ export class LifeCycle {
   }
 
   private async writeFirstRecords(): Promise<void> {
-    const { partitions } = this.stage;
+    const { partitions } = this.stressRun;
     const latency = new Histogram();
     await this.observe('first writes', async (mark) => {
       for (const number of this.inUse.slice(0, timedFirstRecords)) {
@@ -83,8 +83,8 @@ export class LifeCycle {
     this.figures['first record in a sleeping partition, p99 ms'] = latency.percentileMs(99);
   }
 
-  private async loseNode(local: LocalNodes, victim: number): Promise<void> {
-    const { partitions, target } = this.stage;
+  private async killNode(local: LocalNodes, victim: number): Promise<void> {
+    const { partitions, target } = this.stressRun;
     const witness = target.brokers.find((node) => node !== victim)!;
     const led = this.inUse.filter((number) => partitions.replicasOf(number)[0] === victim);
     await this.observe('failover', async (mark) => {
@@ -104,12 +104,12 @@ export class LifeCycle {
       await partitions.write(led);
       mark('its restart, until it leads and serves again');
     });
-    this.noteMemory(local, 'memory after the rejoin MB');
+    this.recordMemory(local, 'memory after the rejoin MB');
   }
 
   /** Replaces the leader of the first partitions with a new broker. */
   private async reassign(local: LocalNodes): Promise<void> {
-    const { partitions, target, session } = this.stage;
+    const { partitions, target, session } = this.stressRun;
     const { client } = target;
     const numbers = Array.from({ length: Math.min(this.plan.reassigned, partitions.count) }, (_, number) => number);
     partitions.reassigned = { count: numbers.length, to: await local.addBroker() };
@@ -141,19 +141,19 @@ export class LifeCycle {
     const mark = this.begin(name);
     await local.start(local.ids);
     mark(`${name}, until all nodes serve clients`);
-    await this.stage.partitions.write(this.inUse);
+    await this.stressRun.partitions.write(this.inUse);
     mark(`${name}, until the partitions in use are served`);
   }
 
   private async observe(step: string, work: (mark: (figure: string) => void) => Promise<void>): Promise<void> {
-    const { latency, verified } = await this.stage.bystander.during(() => work(this.begin(step)));
+    const { latency, verified } = await this.stressRun.bystander.during(() => work(this.begin(step)));
     this.checks.push(verified);
     if (latency.count > 0) this.bystanderFigures[`bystander max during ${step} ms`] = latency.percentileMs(100);
   }
 
   /** Returns a function that records the elapsed seconds as a figure. */
   private begin(step: string): (figure: string) => void {
-    const { session, target, partitions } = this.stage;
+    const { session, target, partitions } = this.stressRun;
     session.monitor.step(`${target.facts.name}, ${countText(partitions.count, 'partition')}, ${step}`);
     const startMs = performance.now();
     return (figure) => {
@@ -161,7 +161,7 @@ export class LifeCycle {
     };
   }
 
-  private noteMemory(local: LocalNodes, figure: string): void {
+  private recordMemory(local: LocalNodes, figure: string): void {
     const memoryMb = local.residentMb();
     if (memoryMb !== null) this.figures[figure] = memoryMb;
   }

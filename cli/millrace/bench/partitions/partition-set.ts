@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byTopic } from '../../../../client/ask-leaders.ts';
+import { byTopic } from '../../../../client/call-leaders.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
 import { KafkaError } from '../../../../client/errors.ts';
 import { isRetriable } from '../../../../client/with-retries.ts';

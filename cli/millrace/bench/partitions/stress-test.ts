@@ -26,7 +26,7 @@ export async function stressTest(session: Session, options: StressOptions): Prom
   const replicas = replicasOn(session.targets, options.replicas);
   const atLimit = new Set<number>();
   for (const [run, count] of [...new Set(options.counts)].sort((a, b) => a - b).entries()) {
-    if (run > 0) await session.renewLocal();
+    if (run > 0) await session.recreateLocalNodes();
     for (const [index, target] of session.targets.entries()) {
       if (atLimit.has(index)) continue;
       if (!(await runOn(session, target, count, { ...options, replicas }))) atLimit.add(index);

@@ -32,11 +32,11 @@ export function renderCharts(report: BenchReport, tables: readonly Table[] = tab
   return [...ratios, ...lines];
 }
 
-function nameOn(report: BenchReport, cluster: string, name: string): string {
+function seriesName(report: BenchReport, cluster: string, name: string): string {
   return report.clusters.length > 1 ? `${name}, ${cluster}` : name;
 }
 
-function isSecond({ clusters }: BenchReport, cluster: string): boolean {
+function isSecondCluster({ clusters }: BenchReport, cluster: string): boolean {
   return clusters.findIndex(({ name }) => name === cluster) % 2 === 1;
 }
 
@@ -48,10 +48,10 @@ function byPercentile(report: BenchReport): Chart {
     const histogram = Histogram.of(measurement.latency!.endToEnd);
     const oneIn = Array.from({ length: 101 }, (_, step) => 10 ** (step / 20)).filter((each) => each <= histogram.count);
     return {
-      name: nameOn(report, measurement.cluster, measurement.name),
+      name: seriesName(report, measurement.cluster, measurement.name),
       color: names.indexOf(measurement.name),
       points: oneIn.map((each) => [each, histogram.percentileMs(100 - 100 / each)]),
-      isDashed: isSecond(report, measurement.cluster),
+      isDashed: isSecondCluster(report, measurement.cluster),
     };
   });
   const tickText = (oneIn: number): string => `${Number((100 - 100 / oneIn).toFixed(3))}%`;
@@ -71,7 +71,7 @@ function overThroughput(report: BenchReport): Chart {
     const summaries = own.map(summaryOf).sort((a, b) => a['records/s'] - b['records/s']);
     return ['p50', 'p99', 'p99.9'].map((name, color): Line => {
       const points = summaries.map((each) => [each['records/s'], each[`${name} ms`]] as const);
-      return { name: nameOn(report, cluster, name), points, color, isDashed: isSecond(report, cluster) };
+      return { name: seriesName(report, cluster, name), points, color, isDashed: isSecondCluster(report, cluster) };
     });
   });
   const y = { label: 'ms', isLogarithmic: true };
@@ -101,10 +101,10 @@ function overPartitions(report: BenchReport): Chart[] {
 
 function seriesLines(report: BenchReport, series: readonly Measurement[], figure: string, color: number): Line[] {
   return [...Map.groupBy(series, ({ cluster }) => cluster)].map(([cluster, own]) => ({
-    name: nameOn(report, cluster, withoutUnit(figure)),
+    name: seriesName(report, cluster, withoutUnit(figure)),
     points: own.map((each) => [each.partitionCount!, summaryOf(each)[figure]] as const).sort((a, b) => a[0] - b[0]),
     color,
-    isDashed: isSecond(report, cluster),
+    isDashed: isSecondCluster(report, cluster),
   }));
 }
 

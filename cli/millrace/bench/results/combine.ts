@@ -1,7 +1,7 @@
 /** Combines several result files into one report. */
 import { CommandError } from '../../../kit/command-error.ts';
 import type { BenchReport, Figures, Measurement, Round } from './report.ts';
-import { joinedLatency, keyOf, totalOf } from './summary.ts';
+import { keyOf, mergeLatencies, totalOf } from './summary.ts';
 
 /** Rates of different hosts only add up if their rounds overlapped for this share of their time. */
 const minOverlap = 0.8;
@@ -23,7 +23,7 @@ export function concatenated(files: readonly ResultFile[]): BenchReport {
   const reports = files.map(({ path, report }) =>
     isDistinct ? report : renamed(report, (name) => `${path}: ${name}`),
   );
-  return joined(reports);
+  return joinReports(reports);
 }
 
 /** The first cluster of each file, with the measurements that both have. The later run comes first. */
@@ -34,7 +34,7 @@ export function compared(before: ResultFile, after: ResultFile): BenchReport {
     const name = before.path === after.path ? `${path} (${index === 0 ? 'after' : 'before'})` : path;
     return renamed({ ...report, clusters, measurements, timelines: [] }, () => name);
   });
-  const report = joined(sides);
+  const report = joinReports(sides);
   const groups = [...Map.groupBy(report.measurements, keyOf).values()];
   const pairs = groups.filter((pair) => pair.length === 2);
   if (pairs.length === 0) throw new CommandError(`${before.path} and ${after.path} have no measurement in common`);
@@ -69,7 +69,7 @@ export function merged(files: readonly ResultFile[]): BenchReport {
     return mergedMeasurement(reports.map((report) => report.measurements[index]));
   });
   const generators = reports.flatMap((report) => report.generators);
-  return { ...joined(reports), generators, clusters: first.report.clusters, measurements };
+  return { ...joinReports(reports), generators, clusters: first.report.clusters, measurements };
 }
 
 function mergedMeasurement(all: readonly Measurement[]): Measurement {
@@ -84,16 +84,16 @@ function mergedMeasurement(all: readonly Measurement[]): Measurement {
     rounds: byRound.map((rounds) => ({
       startedAtMs: Math.min(...rounds.map((each) => each.startedAtMs)),
       endedAtMs: Math.max(...rounds.map((each) => each.endedAtMs)),
-      figures: addedRates(rounds.map(({ figures }) => figures)),
+      figures: sumRates(rounds.map(({ figures }) => figures)),
     })),
     warnings: [...new Set(all.flatMap(({ warnings }) => warnings)), ...(apart > 0 ? [warning] : [])],
-    latency: latencies.length === 0 ? undefined : joinedLatency(latencies),
+    latency: latencies.length === 0 ? undefined : mergeLatencies(latencies),
     verified: totalOf(all.map(({ verified }) => verified)),
   };
 }
 
 /** Sums only the rates, because other figures, such as percentiles, are not additive. */
-function addedRates(all: readonly Figures[]): Figures {
+function sumRates(all: readonly Figures[]): Figures {
   const rates = Object.keys(all[0]).filter((name) => name.endsWith('/s') && all.every((each) => name in each));
   return Object.fromEntries(rates.map((name) => [name, all.reduce((sum, each) => sum + each[name], 0)]));
 }
@@ -111,7 +111,7 @@ function renamed(report: BenchReport, nameOf: (cluster: string) => string): Benc
   };
 }
 
-function joined(reports: readonly BenchReport[]): BenchReport {
+function joinReports(reports: readonly BenchReport[]): BenchReport {
   const distinct = (of: (report: BenchReport) => readonly string[]): string[] => [...new Set(reports.flatMap(of))];
   const clusters = Map.groupBy(
     reports.flatMap((each) => each.clusters),

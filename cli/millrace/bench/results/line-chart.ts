@@ -1,7 +1,7 @@
 /** Renders a line chart as a standalone SVG image. */
-import { show } from './figures.ts';
+import { formatNumber } from './figures.ts';
 import { type Markup, markup } from './markup.ts';
-import { colors, picture } from './picture.ts';
+import { colors, svgDocument } from './picture.ts';
 
 export interface Axis {
   readonly label: string;
@@ -72,7 +72,7 @@ export function lineChart({ title, x, y, lines: given }: Chart): string | null {
       .map(([atX, atY], at) => `${commands[at]}${xScale.at(atX).toFixed(1)},${yScale.at(atY).toFixed(1)}`)
       .join('');
     const marks = (points.length > maxMarked ? [] : points).map(([atX, atY]) => {
-      const hint = `${name}: ${show(atY)} ${y.label} at ${(x.tickText ?? show)(atX)}`;
+      const hint = `${name}: ${formatNumber(atY)} ${y.label} at ${(x.tickText ?? formatNumber)(atX)}`;
       return markup`<circle cx="${xScale.at(atX)}" cy="${yScale.at(atY)}" r="2.8" fill="${stroke}"><title>${hint}</title></circle>`;
     });
     const left = plot.left + (index % columns) * 330;
@@ -81,7 +81,7 @@ export function lineChart({ title, x, y, lines: given }: Chart): string | null {
 <path d="M${left} ${top - 4}h20" ${style}/><text x="${left + 26}" y="${top}">${name}</text>`;
   });
   const height = legend.top + Math.ceil(lines.length / columns) * legend.lineHeight;
-  return picture(title, width, height, [...axes(x, xScale, y, yScale), ...drawn]);
+  return svgDocument(title, width, height, [...axes(x, xScale, y, yScale), ...drawn]);
 }
 
 interface Scale {
@@ -107,19 +107,19 @@ function axes(x: Axis, xScale: Scale, y: Axis, yScale: Scale): Markup[] {
 function scaleOf(axis: Axis, values: readonly number[], from: number, to: number): Scale {
   const min = values.reduce((a, b) => Math.min(a, b));
   const max = values.reduce((a, b) => Math.max(a, b));
-  const ticks = axis.ticks ?? (axis.isLogarithmic ? powersAround(min, max) : stepsUpTo(max));
+  const ticks = axis.ticks ?? (axis.isLogarithmic ? logTicks(min, max) : linearTicks(max));
   const place = axis.isLogarithmic ? Math.log10 : (value: number) => value;
   const [low, high] = [place(Math.min(min, ticks[0])), place(Math.max(max, ticks.at(-1)!))];
   return { ticks, at: (value) => from + ((to - from) * (place(value) - low)) / (high - low || 1) };
 }
 
-function powersAround(min: number, max: number): number[] {
+function logTicks(min: number, max: number): number[] {
   const low = Math.floor(Math.log10(min));
   const high = Math.max(low + 1, Math.ceil(Math.log10(max)));
   return Array.from({ length: high - low + 1 }, (_, index) => 10 ** (low + index));
 }
 
-function stepsUpTo(value: number): number[] {
+function linearTicks(value: number): number[] {
   const max = value > 1e-9 ? value : 1;
   const power = 10 ** Math.floor(Math.log10(max / 6));
   const step = [1, 2, 5].map((factor) => factor * power).find((each) => max / each <= 6) ?? 10 * power;

@@ -3,7 +3,7 @@ import { type Markup, markup } from './markup.ts';
 
 export const colors = { ours: '#1f7a6d', peer: '#c0662b', text: '#1d1f21', faint: '#7b8186' } as const;
 
-export function picture(title: string, width: number, height: number, parts: readonly Markup[]): string {
+export function svgDocument(title: string, width: number, height: number, parts: readonly Markup[]): string {
   return markup`<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif" font-size="11" fill="${colors.text}">
 <title>${title}</title>
 <rect width="${width}" height="${height}" fill="#fbfbf9"/>

@@ -1,7 +1,7 @@
 /** A table's verdicts as bars that start at parity and point right where the first cluster is better. */
 import { lowerIsBetter } from './figures.ts';
 import { markup } from './markup.ts';
-import { colors, picture } from './picture.ts';
+import { colors, svgDocument } from './picture.ts';
 import { labelOf, type Table } from './tables.ts';
 import { verdictText } from './verdict.ts';
 
@@ -26,5 +26,5 @@ export function ratioChart(title: string, { verdicts }: Table): string {
 <rect x="${Math.min(middle, end)}" y="${y}" width="${Math.abs(end - middle)}" height="14" fill="${fills[each.verdict]}"/>
 <text x="${middle + halfWidth + 10}" y="${y + 11}">${verdictText(each)}</text>`;
   });
-  return picture(title, width, bottom + 26, [...grid, ...bars]);
+  return svgDocument(title, width, bottom + 26, [...grid, ...bars]);
 }

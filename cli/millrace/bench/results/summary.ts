@@ -43,7 +43,7 @@ export function totalOf(all: readonly (Verification | undefined)[]): Verificatio
   return { records: sum('records'), lost: sum('lost'), duplicates: sum('duplicates'), ...order };
 }
 
-export function joinedLatency(all: readonly NonNullable<Measurement['latency']>[]) {
+export function mergeLatencies(all: readonly NonNullable<Measurement['latency']>[]) {
   return {
     endToEnd: Histogram.of(...all.map(({ endToEnd }) => endToEnd)).buckets(),
     produce: Histogram.of(...all.map(({ produce }) => produce)).buckets(),

@@ -1,7 +1,7 @@
 /** A report as tables, for the terminal and for the page. */
 import { countText } from '../../../../operations/count-text.ts';
 import { printable } from '../../context.ts';
-import { show, spread, unitOf } from './figures.ts';
+import { formatNumber, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';
 import { keyOf, summaryOf, totalOf, valuesOf } from './summary.ts';
 import {
@@ -39,12 +39,12 @@ function tableOf(title: string, columns: Measurement[], namesClusters: boolean, 
   const verdicts = isPair ? figures.flatMap((figure) => judgeFigure(first, second, figure, significance) ?? []) : [];
   const comparison = (figure: string): string[] => {
     const found = verdicts.find((each) => each.figure === figure);
-    return found === undefined ? ['', ''] : [`${show(found.ratio)}×`, verdictTexts[found.verdict]];
+    return found === undefined ? ['', ''] : [`${formatNumber(found.ratio)}×`, verdictTexts[found.verdict]];
   };
   // Columns after the second have no verdict, and show their ratio to the first instead.
   const multipleOf = (figure: string, index: number): string => {
     const multiple = summaries[index][figure] / summaries[0][figure];
-    return isPair && index > 1 && Number.isFinite(multiple) ? ` (${show(multiple)}×)` : '';
+    return isPair && index > 1 && Number.isFinite(multiple) ? ` (${formatNumber(multiple)}×)` : '';
   };
   const rows = figures.map((figure) => [
     labelOf(figure),
@@ -77,7 +77,7 @@ function cellOf(measurement: Measurement, figure: string, value: number | undefi
   if (typeof value !== 'number') return '';
   const { low, high, rounds } = spread(valuesOf(measurement, figure));
   const hasSpread = rounds > 1 && figure.endsWith('records/s') && value > 0;
-  return hasSpread ? `${show(value)} ±${Math.round((50 * (high - low)) / value)}%` : show(value);
+  return hasSpread ? `${formatNumber(value)} ±${Math.round((50 * (high - low)) / value)}%` : formatNumber(value);
 }
 
 /** Summarizes a table's main figures in a phrase, always including those that are worse. */
@@ -109,8 +109,8 @@ export function overallVerdict(tables: readonly Table[]): string | null {
 /** What was measured, and from where. */
 export function factsOf({ clusters, generators, measurements, version, commit, startedAt }: BenchReport): string[] {
   const { records, lost, duplicates, reordered } = totalOf(measurements.map(({ verified }) => verified));
-  const order = reordered ? `, ${show(reordered)} out of order` : '';
-  const checked = `${countText(records, 'record')} checked: ${show(lost)} lost, ${show(duplicates)} duplicated${order}`;
+  const order = reordered ? `, ${formatNumber(reordered)} out of order` : '';
+  const checked = `${countText(records, 'record')} checked: ${formatNumber(lost)} lost, ${formatNumber(duplicates)} duplicated${order}`;
   return [
     ...clusters.map(
       ({ name, brokers, setup }) =>

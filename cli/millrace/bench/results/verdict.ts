@@ -54,7 +54,7 @@ export function judge(
 ): Judgement {
   const [before, after] = [spread(beforeRounds), spread(afterRounds)];
   const change = before.median === after.median ? 0 : after.median / before.median - 1;
-  const [a, b] = [thinned(beforeRounds), thinned(afterRounds)];
+  const [a, b] = [downsample(beforeRounds), downsample(afterRounds)];
   const facts = { before, after, change, chance: rankTest(a, b) };
   if (Math.min(a.length, b.length) < 2) return { ...facts, verdict: 'unclear', mayBeWorse: true };
   const above = (ratio: number): number => welchTest(beforeRounds, afterRounds, ratio);
@@ -74,7 +74,7 @@ export function judge(
   return { ...facts, chance, verdict, mayBeWorse };
 }
 
-function thinned(rounds: readonly number[]): number[] {
+function downsample(rounds: readonly number[]): number[] {
   return rounds.filter((_, index) => index % Math.ceil(rounds.length / maxRounds) === 0);
 }
 

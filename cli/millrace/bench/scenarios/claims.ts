@@ -20,23 +20,23 @@ const linkedIn: Workload = {
   isIdempotent: false,
 };
 
-function producing(id: string, name: string, published: string, workload: Partial<Workload>): PublishedClaim {
+function produceClaim(id: string, name: string, published: string, workload: Partial<Workload>): PublishedClaim {
   const all = { ...linkedIn, producers: 1, ...workload };
   return { id, name, kind: 'produce', workload: all, published: `LinkedIn, 2014: ${published} records/s` };
 }
 
-function consuming(id: string, name: string, published: string, consumers: number): PublishedClaim {
+function consumeClaim(id: string, name: string, published: string, consumers: number): PublishedClaim {
   const workload = { ...linkedIn, acks: -1, producers: 3, consumers };
   return { id, name, kind: 'consume', workload, published: `LinkedIn, 2014: ${published} records/s` };
 }
 
 const claims: readonly PublishedClaim[] = [
-  producing('producer', 'One producer, one replica', '821,557', { replicas: 1 }),
-  producing('producer-acks-1', 'One producer, three replicas, acks=1', '786,980', {}),
-  producing('producer-acks-all', 'One producer, three replicas, acks=all', '421,823', { acks: -1 }),
-  producing('producers-3', 'Three producers, three replicas, acks=1', '2,024,032', { producers: 3 }),
-  consuming('consumer', 'One consumer', '940,521', 1),
-  consuming('consumers-3', 'Three consumers', '2,615,968', 3),
+  produceClaim('producer', 'One producer, one replica', '821,557', { replicas: 1 }),
+  produceClaim('producer-acks-1', 'One producer, three replicas, acks=1', '786,980', {}),
+  produceClaim('producer-acks-all', 'One producer, three replicas, acks=all', '421,823', { acks: -1 }),
+  produceClaim('producers-3', 'Three producers, three replicas, acks=1', '2,024,032', { producers: 3 }),
+  consumeClaim('consumer', 'One consumer', '940,521', 1),
+  consumeClaim('consumers-3', 'Three consumers', '2,615,968', 3),
   {
     id: 'latency-2000',
     name: 'End-to-end latency',

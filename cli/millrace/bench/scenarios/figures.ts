@@ -4,7 +4,7 @@ import { countText } from '../../../../operations/count-text.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
-import { show, spread } from '../results/figures.ts';
+import { formatNumber, spread } from '../results/figures.ts';
 import type { Figures, Measurement, Round } from '../results/report.ts';
 import { latencyFigures } from '../results/summary.ts';
 import type { LoadOutcome, TimedPhase } from './round.ts';
@@ -109,12 +109,15 @@ export function warningsOf(kind: ScenarioKind, workload: Workload, outcomes: rea
     warnings.push('rounds ended early, at the disk limit or at two million unread batches. Raise --max-disk.');
   }
   const retried = outcomes.reduce((sum, { retriedBatches }) => sum + retriedBatches, 0);
-  if (retried > 0) warnings.push(`${show(retried)} of the batches had to be retried.`);
+  if (retried > 0) warnings.push(`${formatNumber(retried)} of the batches had to be retried.`);
   const throttleMs = Math.max(...outcomes.map((each) => each.throttleMs));
-  if (throttleMs > 0) warnings.push(`a quota throttled the clients, for up to ${show(throttleMs)} ms at a time.`);
+  if (throttleMs > 0)
+    warnings.push(`a quota throttled the clients, for up to ${formatNumber(throttleMs)} ms at a time.`);
   const latency = Histogram.of(...outcomes.map(({ produceLatency }) => produceLatency));
   if (latency.percentileMs(100) > Math.max(stall.minMs, stall.timesP10 * latency.percentileMs(10))) {
-    warnings.push(`producing stalled: a record waited ${show(latency.percentileMs(100))} ms for its acknowledgement.`);
+    warnings.push(
+      `producing stalled: a record waited ${formatNumber(latency.percentileMs(100))} ms for its acknowledgement.`,
+    );
   }
   if (outcomes.some(({ sessionlessFetches }) => sessionlessFetches > 0)) {
     warnings.push('the brokers declined some fetch sessions, so consumers sent full fetches.');
@@ -154,7 +157,7 @@ function rateWarnings(kind: ScenarioKind, outcomes: readonly LoadOutcome[]): str
   const delayMs = Histogram.of(...outcomes.map((each) => each.generatorDelay)).percentileMs(99);
   const latencyMs = Histogram.of(...outcomes.map((each) => each.endToEndLatency)).percentileMs(99);
   if (kind === 'end-to-end' && delayMs > Math.max(0.5, latencyMs / 2)) {
-    warnings.push(`the generator itself sent late by ${show(delayMs)} ms at p99, which the latencies include.`);
+    warnings.push(`the generator itself sent late by ${formatNumber(delayMs)} ms at p99, which the latencies include.`);
   }
   return warnings;
 }
@@ -162,7 +165,7 @@ function rateWarnings(kind: ScenarioKind, outcomes: readonly LoadOutcome[]): str
 export function describeWorkload(workload: Workload & { readonly replicas: number }): string {
   const { recordBytes, batchBytes, lingerMs, compression, acks, topics, subscriptions, rate } = workload;
   const parts = [
-    rate !== null && `${show(rate)} records/s`,
+    rate !== null && `${formatNumber(rate)} records/s`,
     `${sizeText(recordBytes)} per record${workload.isKeyed ? ' with keys' : ''}`,
     describePayload(workload),
     batchBytes === 0
@@ -190,6 +193,6 @@ function describePayload({ payload: { randomShare, bytes, lines, isJson }, compr
     const checksum = values.reduce((crc, value) => crc32(value, crc), 0).toString(16);
     return `${countText(values.length, 'value')} from a file (CRC ${checksum})`;
   }
-  if (randomShare !== null) return `${show(100 * randomShare)}% random bytes`;
+  if (randomShare !== null) return `${formatNumber(100 * randomShare)}% random bytes`;
   return isJson === true ? 'JSON' : compression !== 'none' && 'text';
 }

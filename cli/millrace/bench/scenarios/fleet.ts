@@ -2,7 +2,7 @@
 import { CommandError } from '../../../kit/command-error.ts';
 import type { Workload } from '../load/workload.ts';
 import type { TimingFlags, WorkloadFlags } from '../options.ts';
-import { show } from '../results/figures.ts';
+import { formatNumber } from '../results/figures.ts';
 import { workloadOf } from '../settings.ts';
 import { highestPassingFrom, searchOn } from './latency.ts';
 import type { Runner } from './runner.ts';
@@ -42,7 +42,11 @@ export async function measureFleet(runner: Runner, workload: Workload, flags: Fl
   const rates = flags.rate ?? [defaults.rate];
   const slo = flags.slo ?? (flags.rate === undefined ? defaults.slo : null);
   for (const rate of rates) {
-    await runner.add({ name: `Fleet at ${show(rate)} records/s`, kind: 'end-to-end', workload: { ...workload, rate } });
+    await runner.add({
+      name: `Fleet at ${formatNumber(rate)} records/s`,
+      kind: 'end-to-end',
+      workload: { ...workload, rate },
+    });
   }
   if (slo === null) return;
   for (const target of runner.session.targets) {

@@ -5,9 +5,9 @@ import type { BenchTarget } from '../cluster/target.ts';
 import { limits } from '../limits.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
-import { show } from '../results/figures.ts';
+import { formatNumber } from '../results/figures.ts';
 import { summaryOf } from '../results/summary.ts';
-import type { Measured, Runner } from './runner.ts';
+import type { Runner, ScenarioResult } from './runner.ts';
 
 const loadShares = [0.5, 0.9];
 /** The search ends when it knows the rate to within this factor. */
@@ -25,7 +25,7 @@ export interface Slo {
 
 export async function measureLatency(runner: Runner, workload: Workload, slo: Slo | undefined): Promise<void> {
   if (workload.rate !== null) {
-    await runner.add({ name: `Latency at ${show(workload.rate)} records/s`, kind: 'end-to-end', workload });
+    await runner.add({ name: `Latency at ${formatNumber(workload.rate)} records/s`, kind: 'end-to-end', workload });
     return;
   }
   // Consumers also use cluster capacity, so the load levels are fractions of this rate instead of the produce rate.
@@ -61,13 +61,13 @@ export async function searchOn(
   search: (passes: Trial) => Promise<number | null>,
 ): Promise<void> {
   const { measurements, failures } = runner.session;
-  const goal = `p${slo.percent} ≤ ${show(slo.maxMs)} ms`;
+  const goal = `p${slo.percent} ≤ ${formatNumber(slo.maxMs)} ms`;
   const passes = async (rate: number, isFinal: boolean): Promise<boolean> => {
     const name = isFinal ? `Highest rate with ${goal}` : `Searching for ${goal}`;
     const rounds = isFinal ? runner.timing.rounds : 1;
     const scenario = { name, kind: 'end-to-end', workload: { ...workload, rate }, rounds, warmUpSeconds: 0 } as const;
     const [measured] = await runner.measure(scenario, [target]);
-    const isMet = meets(measured, slo);
+    const isMet = meetsSlo(measured, slo);
     measurements.push({ ...measured.measurement, ...(isFinal && isMet ? { isSearched: true } : { isTrial: true }) });
     return isMet;
   };
@@ -76,7 +76,7 @@ export async function searchOn(
   }
 }
 
-function meets({ measurement, isSustained }: Measured, { percent, maxMs }: Slo): boolean {
+function meetsSlo({ measurement, isSustained }: ScenarioResult, { percent, maxMs }: Slo): boolean {
   return isSustained && Histogram.of(measurement.latency!.endToEnd).percentileMs(percent) <= maxMs;
 }
 

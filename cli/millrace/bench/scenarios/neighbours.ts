@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchTarget } from '../cluster/target.ts';
 import { defaultWorkload, type Workload } from '../load/workload.ts';
 import { type TenantName, tenantNames } from '../options.ts';
-import { show } from '../results/figures.ts';
+import { formatNumber } from '../results/figures.ts';
 import type { Figures } from '../results/report.ts';
 import { summaryOf } from '../results/summary.ts';
 import { runRound } from './round.ts';
@@ -59,7 +59,9 @@ async function measureWithTenant(runner: Runner, tenant: Tenant, intensity: numb
   for (const [index, client] of [...clients.values()].entries()) {
     const reached = summaryOf(measurements[index])[tenant.figure];
     if (reached < minRateShare * rate)
-      client.warnings.add(`the tenant only reached a rate of ${show(reached)} instead of ${show(rate)}.`);
+      client.warnings.add(
+        `the tenant only reached a rate of ${formatNumber(reached)} instead of ${formatNumber(rate)}.`,
+      );
     for (const text of client.warnings) warnings.push(`${name} on ${measurements[index].cluster}: ${text}`);
     await client.topics.delete();
   }

@@ -71,17 +71,17 @@ export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
 /** A side that has warmed up idles while the others continue. */
 export async function warmUpAll<Outcome>(sides: readonly RoundSeries<Outcome>[]): Promise<void> {
   for (let round = 0; sides.some(({ isWarm }) => !isWarm); round++) {
-    for (const side of inTurn(sides, round)) if (!side.isWarm) await side.run(-1 - round);
+    for (const side of alternateOrder(sides, round)) if (!side.isWarm) await side.run(-1 - round);
   }
 }
 
 export async function measureAll<Outcome>(sides: readonly RoundSeries<Outcome>[], rounds: number): Promise<void> {
   for (let round = 0; round < rounds; round++) {
-    for (const side of inTurn(sides, round)) await side.run(round);
+    for (const side of alternateOrder(sides, round)) await side.run(round);
   }
 }
 
 /** Alternates which side goes first. */
-export function inTurn<T>(all: readonly T[], round: number): readonly T[] {
+export function alternateOrder<T>(all: readonly T[], round: number): readonly T[] {
   return round % 2 === 0 ? all : all.toReversed();
 }

@@ -5,7 +5,7 @@ import { monitorMachine } from '../cluster/host-noise.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';
 import type { Measurement } from '../results/report.ts';
-import { joinedLatency, totalOf } from '../results/summary.ts';
+import { mergeLatencies, totalOf } from '../results/summary.ts';
 import type { Session } from '../session.ts';
 import { describeWorkload, isSustained, latencyOf, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
 import { type LoadOutcome, type RoundContext, type RoundPlan, runRound } from './round.ts';
@@ -37,7 +37,7 @@ export interface Scenario extends Partial<Pick<Timing, 'rounds' | 'seconds' | 'w
   readonly round?: typeof runRound;
 }
 
-export interface Measured {
+export interface ScenarioResult {
   readonly measurement: Measurement;
   /** Whether the cluster kept up with the workload's rate. */
   readonly isSustained: boolean;
@@ -83,7 +83,7 @@ export class Runner {
     scenario: Scenario,
     targets: readonly BenchTarget[],
     onPartial?: (measurement: Measurement) => void,
-  ): Promise<Measured[]> {
+  ): Promise<ScenarioResult[]> {
     const { rounds = this.timing.rounds } = scenario;
     const workload = { ...scenario.workload, replicas: replicasOn(this.session.targets, scenario.workload.replicas) };
     const key = describeWorkload({ ...workload, rate: null });
@@ -187,7 +187,7 @@ function measurementOf(
     rounds: measured.map((outcome) => roundOf(kind, workload, outcome)),
     warnings: [...warningsOf(kind, workload, measured), ...warmUpWarnings(warmUp), ...warnings],
     warmUp,
-    latency: latencies.length > 0 ? joinedLatency(latencies) : undefined,
+    latency: latencies.length > 0 ? mergeLatencies(latencies) : undefined,
     verified: totalOf(checks),
     published,
   };

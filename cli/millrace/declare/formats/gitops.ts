@@ -1,6 +1,6 @@
 /** Translates kafka-gitops services, roles and custom ACLs into the same ACLs that kafka-gitops creates. */
 import { clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
-import type { Declared } from '../declared.ts';
+import type { DesiredState } from '../desired-state.ts';
 import { Field, parseFields, readText } from '../field.ts';
 import { addAcls, principalOf, resourceTypes } from './parts.ts';
 
@@ -23,12 +23,12 @@ export function withNamedFiles(root: Field): Field {
 interface Service {
   readonly field: Field;
   readonly principal: string;
-  readonly declared: Declared;
+  readonly declared: DesiredState;
   /** Grants access to the topics in a field's `produces` and `consumes`. */
   allowTopics(user: Field): void;
 }
 
-export function readServices(services: Field, settings: Field, declared: Declared): void {
+export function readServices(services: Field, settings: Field, declared: DesiredState): void {
   const { describeTopicEnabled } = settings.only('acls').acls.only('describeTopicEnabled');
   const describe = describeTopicEnabled.isTrue() ? (['Describe'] as const) : [];
   const types = { application: readApplication, 'kafka-connect': readConnect, 'kafka-streams': readStreams };
@@ -93,7 +93,7 @@ function ownerOf(owner: Field): string {
   return owner.get('principal').isAbsent ? `User:${owner.name}` : principalOf(owner.get('principal'));
 }
 
-export function readRoles(user: Field, declared: Declared): void {
+export function readRoles(user: Field, declared: DesiredState): void {
   const principal = ownerOf(user);
   const roles = {
     writer: () => declared.allow(principal, ['Write'], ['Topic', wildcard]),
@@ -110,7 +110,7 @@ export function readRoles(user: Field, declared: Declared): void {
   for (const role of user.get('roles').list()) role.oneOf(roles)();
 }
 
-export function readCustomAcls(section: Field, owners: Field, declared: Declared): void {
+export function readCustomAcls(section: Field, owners: Field, declared: DesiredState): void {
   for (const [owner, rules] of section.entries()) {
     if (!owners.entries().has(owner)) rules.refuse(`has ACLs, and is not among the ${owners.name}`);
     for (const rule of rules.entries().values()) {

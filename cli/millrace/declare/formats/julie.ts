@@ -1,6 +1,6 @@
 /** Reads JulieOps topologies, with the names and ACLs that its default settings produce. */
 import { type AclResource, clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
-import type { Declared, Resources } from '../declared.ts';
+import type { DesiredState, Resources } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { compatibilityOf, limitOf, principalOf, schemaOf, settingsOf, topicOf } from './parts.ts';
 
@@ -11,7 +11,7 @@ export function isJulie(root: Field): boolean {
 }
 
 /** Notes the ignored sections, which target services other than brokers and the schema registry. */
-function noteIgnored(fields: Readonly<Record<string, Field>>, declared: Declared): void {
+function noteIgnored(fields: Readonly<Record<string, Field>>, declared: DesiredState): void {
   for (const field of Object.values(fields)) {
     if (!field.isAbsent)
       declared.notes.push(`${field.place}: ${field.name} is left out, and no ACLs are created for it`);
@@ -20,13 +20,13 @@ function noteIgnored(fields: Readonly<Record<string, Field>>, declared: Declared
 }
 
 /** JulieOps created ACLs for the ignored sections, and would not prune them. */
-function keepPrincipalsIn(field: Field, declared: Declared): void {
+function keepPrincipalsIn(field: Field, declared: DesiredState): void {
   const { value, name } = field;
   if (typeof value !== 'string') for (const inner of value?.values() ?? []) keepPrincipalsIn(inner, declared);
   else if (name === 'principal') declared.keptPrincipals.add(value);
 }
 
-export function readJulie(root: Field, declared: Declared): void {
+export function readJulie(root: Field, declared: DesiredState): void {
   for (const kind of ['topics', 'acls'] as const) declared.addComplete(kind);
   // The default of `kafka.internal.topic.prefixes`.
   declared.keptPrefixes.push('_');
@@ -38,7 +38,7 @@ export function readJulie(root: Field, declared: Declared): void {
   readPlatform(root.get('platform'), declared);
 }
 
-function readPlatform(platform: Field, declared: Declared): void {
+function readPlatform(platform: Field, declared: DesiredState): void {
   const { schema_registry, kafka, ...others } = platform.only(
     'schema_registry',
     'kafka',
@@ -63,7 +63,7 @@ function readPlatform(platform: Field, declared: Declared): void {
   }
 }
 
-function readProject(project: Field, above: string, declared: Declared): void {
+function readProject(project: Field, above: string, declared: DesiredState): void {
   const own = ['name', 'topics', 'consumers', 'producers', 'streams', 'connectors'] as const;
   const { rbac, ksql, schemas, zookeepers, ...fields } = project.only(...own, 'rbac', 'ksql', 'schemas', 'zookeepers');
   noteIgnored({ rbac, ksql, schemas, zookeepers }, declared);
@@ -84,7 +84,7 @@ function readProject(project: Field, above: string, declared: Declared): void {
   for (const connector of connectors.list()) readConnector(connector, declared);
 }
 
-function readTopic(topic: Field, name: string, declared: Declared): void {
+function readTopic(topic: Field, name: string, declared: DesiredState): void {
   const strategy = 'subject.name.strategy';
   const fields = topic.only('name', 'dataType', 'config', 'metadata', 'consumers', 'producers', 'schemas', strategy);
   const configs = new Map(settingsOf(fields.config));
@@ -103,7 +103,11 @@ function readTopic(topic: Field, name: string, declared: Declared): void {
   for (const schemas of fields.schemas.list()) readSchemas(schemas, subjectOf, declared);
 }
 
-function readSchemas(schemas: Field, subjectOf: (side: string, recordType: Field) => string, declared: Declared): void {
+function readSchemas(
+  schemas: Field,
+  subjectOf: (side: string, recordType: Field) => string,
+  declared: DesiredState,
+): void {
   const keysOf = (side: string) =>
     ['schema.file', 'format', 'record.type', 'compatibility'].map((key) => `${side}.${key}`);
   schemas.only(...keysOf('key'), ...keysOf('value'));
@@ -117,36 +121,36 @@ function readSchemas(schemas: Field, subjectOf: (side: string, recordType: Field
 }
 
 /** A trailing `*` makes the name a prefix. */
-function starred(type: AclResource, name: string): Resources {
+function wildcardResources(type: AclResource, name: string): Resources {
   return name.length > 1 && name.endsWith('*') ? [type, name.slice(0, -1), 'prefixed'] : [type, name];
 }
 
-function allowClients(owner: Field, topic: string, declared: Declared): void {
+function allowClients(owner: Field, topic: string, declared: DesiredState): void {
   for (const consumer of owner.get('consumers').list()) {
     const fields = consumer.only('principal', 'group', 'metadata');
     const principal = principalOf(fields.principal);
     declared.allow(principal, ['Describe', 'Read'], ['Topic', topic]);
-    declared.allow(principal, ['Read'], starred('Group', fields.group.text(wildcard)));
+    declared.allow(principal, ['Read'], wildcardResources('Group', fields.group.text(wildcard)));
   }
   for (const producer of owner.get('producers').list()) {
     const fields = producer.only('principal', 'transactionId', 'idempotence', 'metadata');
     const principal = principalOf(fields.principal);
     declared.allow(principal, ['Describe', 'Write'], ['Topic', topic]);
     const id = fields.transactionId.optionalText();
-    if (id !== undefined) declared.allow(principal, ['Describe', 'Write'], starred('TransactionalId', id));
+    if (id !== undefined) declared.allow(principal, ['Describe', 'Write'], wildcardResources('TransactionalId', id));
     if (id !== undefined || !fields.idempotence.isAbsent) {
       declared.allow(principal, ['IdempotentWrite'], ['Cluster', clusterName]);
     }
   }
 }
 
-function allowTopics(principal: string, topics: Field, declared: Declared): void {
+function allowTopics(principal: string, topics: Field, declared: DesiredState): void {
   const { read, write } = topics.only('read', 'write');
   for (const topic of read.texts()) declared.allow(principal, ['Read'], ['Topic', topic]);
   for (const topic of write.texts()) declared.allow(principal, ['Write'], ['Topic', topic]);
 }
 
-function readStreams(application: Field, projectPrefix: string, declared: Declared): void {
+function readStreams(application: Field, projectPrefix: string, declared: DesiredState): void {
   const fields = application.only('principal', 'topics', 'applicationId', 'exactlyOnce', 'metadata');
   const principal = principalOf(fields.principal);
   const prefix = fields.applicationId.text(projectPrefix);
@@ -158,7 +162,7 @@ function readStreams(application: Field, projectPrefix: string, declared: Declar
     declared.allow(principal, ['Write', 'Describe'], ['TransactionalId', prefix, 'prefixed']);
 }
 
-function readConnector(connector: Field, declared: Declared): void {
+function readConnector(connector: Field, declared: DesiredState): void {
   const own = { status_topic: 'connect-status', offset_topic: 'connect-offsets', configs_topic: 'connect-configs' };
   connector.only('principal', 'group', 'topics', 'metadata', 'connectors', 'cluster_id', ...Object.keys(own));
   const principal = principalOf(connector.get('principal'));
@@ -172,7 +176,7 @@ function readConnector(connector: Field, declared: Declared): void {
   declared.allow(principal, ['Read'], ['Group', connector.get('group').text('connect-cluster')]);
 }
 
-function readRegistry(instance: Field, declared: Declared): void {
+function readRegistry(instance: Field, declared: DesiredState): void {
   const fields = instance.only('principal', 'topic', 'group', 'consumer_offsets_topic', 'metadata');
   const principal = principalOf(fields.principal);
   const onSchemas = ['Create', 'DescribeConfigs', 'Describe', 'Write', 'Read'] as const;

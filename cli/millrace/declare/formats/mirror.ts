@@ -13,7 +13,7 @@ import {
 } from '../../mirror/options.ts';
 import { splitRegistryUrl } from '../../mirror/source.ts';
 import { exactDurationText, parseRate } from '../../units.ts';
-import type { Declared } from '../declared.ts';
+import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';
 
@@ -34,17 +34,17 @@ const fieldNames = {
   localRetentionBytes: 'local-retention',
 } as const satisfies Record<keyof MirrorOptions, string>;
 
-export function readMirror(mirror: Field, declared: Declared): void {
+export function readMirror(mirror: Field, declared: DesiredState): void {
   if (!mirrorNamePattern.test(mirror.name)) mirror.refuse('must be a name of at most 64 letters, digits, - and _');
   const fields = mirror.only(...Object.values(fieldNames), 'source-config');
-  const patterns = (field: Field): string[] => field.list().flatMap((each) => parsed(each, parsePatterns));
+  const patterns = (field: Field): string[] => field.list().flatMap((each) => parseField(each, parsePatterns));
   // Unlike topic names, group IDs can contain commas, so list items are not split.
   const groupPatterns = (field: Field): string[] =>
-    Array.isArray(field.value) ? field.list().map((each) => parsed(each, checkedPattern)) : patterns(field);
-  const optional = <T>(field: Field, parse: (text: string) => T) => (field.isAbsent ? null : parsed(field, parse));
+    Array.isArray(field.value) ? field.list().map((each) => parseField(each, checkedPattern)) : patterns(field);
+  const optional = <T>(field: Field, parse: (text: string) => T) => (field.isAbsent ? null : parseField(field, parse));
   if (patterns(fields.topics).length === 0) fields.topics.refuse('is missing');
   const options: MirrorOptions = {
-    bootstrapServers: parsed(fields.from, parseServers),
+    bootstrapServers: parseField(fields.from, parseServers),
     topicsInclude: patterns(fields.topics),
     topicsExclude: patterns(fields['exclude-topics']),
     groupsInclude: fields.groups.isAbsent ? defaultOptions.groupsInclude : groupPatterns(fields.groups),
@@ -63,7 +63,7 @@ export function readMirror(mirror: Field, declared: Declared): void {
   declared.mirrors.declare(mirror.name, { options, sourceConfig }, mirror);
 }
 
-function parsed<T>(field: Field, parse: (text: string) => T): T {
+function parseField<T>(field: Field, parse: (text: string) => T): T {
   try {
     return parse(field.text());
   } catch (error) {

@@ -1,7 +1,7 @@
 /** Millrace's own format, which extends that of kafka-gitops with further sections. */
 import { addressQuotaNames, quotaNames } from '../../../../client/quotas.ts';
 import { scramMechanisms } from '../../../../engine/security/sasl/mechanisms.ts';
-import { type Declared, defaultName, type SchemaVersion } from '../declared.ts';
+import { type DesiredState, defaultName, type SchemaVersion } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';
 import { readCustomAcls, readRoles, readServices, withNamedFiles } from './gitops.ts';
@@ -12,16 +12,16 @@ const kinds = ['topics', 'brokers', 'mirrors', 'groups', 'schemas', 'quotas', 'a
 
 const otherSections = ['users', 'settings', 'services', 'customServiceAcls', 'customUserAcls'] as const;
 
-export function isOwn(root: Field): boolean {
+export function isNativeFormat(root: Field): boolean {
   return [...kinds, ...otherSections].some((name) => root.entries().has(name));
 }
 
-export function readOwn(file: Field, declared: Declared): void {
+export function readNativeFormat(file: Field, declared: DesiredState): void {
   const root = withNamedFiles(file);
   const sections = root.only(...kinds, ...otherSections);
   for (const kind of kinds) if (root.entries().has(kind)) declared.addComplete(kind);
   if (root.entries().has('topics') && sections.topics.isAbsent) {
-    declared.topicDoubts.push(
+    declared.topicDeletionWarnings.push(
       `${sections.topics.place}: topics has nothing below it; write \`topics: {}\` if there are none`,
     );
   }
@@ -48,7 +48,7 @@ export function readOwn(file: Field, declared: Declared): void {
   readCustomAcls(sections.customUserAcls, sections.users, declared);
 }
 
-function readTopics(topics: Field, settings: Field, declared: Declared): void {
+function readTopics(topics: Field, settings: Field, declared: DesiredState): void {
   const { defaults, blacklist } = settings.only('defaults', 'blacklist');
   const usual = defaults.only('partitions', 'replication');
   for (const prefix of blacklist.only('prefixed').prefixed.texts()) declared.keptPrefixes.push(prefix);
@@ -66,7 +66,7 @@ function readTopics(topics: Field, settings: Field, declared: Declared): void {
 
 const versionFields = ['type', 'file', 'schema', 'references', 'metadata', 'ruleSet'] as const;
 
-function readSubject(subject: Field, declared: Declared): void {
+function readSubject(subject: Field, declared: DesiredState): void {
   const hasHistory = subject.entries().has('versions');
   const { compatibility } = subject.only('compatibility', ...(hasHistory ? (['versions'] as const) : versionFields));
   const history = subject.get('versions').list();
@@ -104,7 +104,7 @@ function jsonOf(field: Field): object | undefined {
   }
 }
 
-function readQuota(quota: Field, declared: Declared): void {
+function readQuota(quota: Field, declared: DesiredState): void {
   const entityTypes = ['user', 'client-id', 'ip'];
   quota.only(...entityTypes, ...quotaNames, ...addressQuotaNames);
   const entity: Record<string, string | null> = {};
@@ -119,7 +119,7 @@ function readQuota(quota: Field, declared: Declared): void {
 
 const mechanismsByName = Object.fromEntries(scramMechanisms.map((each) => [each.name, each]));
 
-function readUser(user: Field, declared: Declared): void {
+function readUser(user: Field, declared: DesiredState): void {
   const { password, mechanisms, roles } = user.only('password', 'mechanisms', 'principal', 'roles');
   if (!roles.isAbsent) readRoles(user, declared);
   // kafka-gitops users have no passwords, so its files do not declare SCRAM users.
@@ -143,7 +143,7 @@ export const resourceKeys = {
   user: 'User',
 } as const;
 
-function readAcl(rule: Field, declared: Declared): void {
+function readAcl(rule: Field, declared: DesiredState): void {
   const keys = Object.keys(resourceKeys) as (keyof typeof resourceKeys)[];
   const fields = rule.only('principal', 'operations', 'pattern', 'host', 'permission', ...keys);
   const named = keys.filter((key) => !fields[key].isAbsent && (key !== 'cluster' || fields.cluster.isTrue()));

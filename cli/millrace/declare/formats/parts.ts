@@ -11,7 +11,7 @@ import {
   operationsOn,
   wildcard,
 } from '../../../../engine/security/acl-codes.ts';
-import type { Declared, DeclaredTopic, GivenSettings, SchemaVersion } from '../declared.ts';
+import type { DeclaredTopic, DesiredState, GivenSettings, SchemaVersion } from '../desired-state.ts';
 import { type Field, readText } from '../field.ts';
 import { type Secret, secretOf } from '../secrets.ts';
 
@@ -59,7 +59,7 @@ export interface AclFields {
 }
 
 /** Adds one ACL for each operation. */
-export function addAcls(declared: Declared, fields: AclFields): void {
+export function addAcls(declared: DesiredState, fields: AclFields): void {
   const { principal, type, name, operations } = fields;
   const resourceType = aclResource[type];
   const rule: Omit<AclContent, 'operation'> = {

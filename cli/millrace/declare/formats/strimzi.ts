@@ -1,7 +1,7 @@
 /** Strimzi's KafkaTopic and KafkaUser resources. */
 import { join } from 'node:path';
 import { scramMechanism } from '../../../../engine/security/sasl/mechanisms.ts';
-import type { Declared } from '../declared.ts';
+import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { type Secret, secretInFile } from '../secrets.ts';
 import { addAcls, limitOf, resourceTypes, settingsOf, topicOf } from './parts.ts';
@@ -11,7 +11,7 @@ export function isKubernetes(root: Field): boolean {
 }
 
 /** `secrets` is a folder with a subfolder per Kubernetes secret, and a file per key. */
-export function readStrimzi(resource: Field, declared: Declared, secrets?: string): void {
+export function readStrimzi(resource: Field, declared: DesiredState, secrets?: string): void {
   const kind = resource.get('kind').text();
   if (kind === 'KafkaTopic') readTopic(resource, declared);
   else if (kind === 'KafkaUser') readUser(resource, declared, secrets);
@@ -25,7 +25,7 @@ function nameOf(resource: Field): string {
 }
 
 /** Strimzi's operators leave such a resource alone, so its values may be stale. */
-function isUnmanaged(resource: Field, declared: Declared): boolean {
+function isUnmanaged(resource: Field, declared: DesiredState): boolean {
   const annotations = resource.get('metadata').get('annotations');
   const found = Object.entries({ 'strimzi.io/managed': 'false', 'strimzi.io/pause-reconciliation': 'true' }).find(
     ([key, value]) => annotations.get(key).text('').toLowerCase() === value,
@@ -37,7 +37,7 @@ function isUnmanaged(resource: Field, declared: Declared): boolean {
   return true;
 }
 
-function readTopic(resource: Field, declared: Declared): void {
+function readTopic(resource: Field, declared: DesiredState): void {
   const { topicName, partitions, replicas, config } = resource
     .get('spec')
     .only('topicName', 'partitions', 'replicas', 'config');
@@ -54,7 +54,7 @@ const quotaKeys = {
   controllerMutationRate: 'controller_mutation_rate',
 } as const;
 
-function readUser(resource: Field, declared: Declared, secrets?: string): void {
+function readUser(resource: Field, declared: DesiredState, secrets?: string): void {
   const spec = resource.get('spec').only('authentication', 'authorization', 'quotas', 'template');
   const { type, password } = spec.authentication.only('type', 'password', 'validityDays', 'renewalDays');
   const login = type.oneOf({ 'scram-sha-512': 'scram', tls: 'tls', 'tls-external': 'tls' }, 'none');

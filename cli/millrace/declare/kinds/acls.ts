@@ -9,12 +9,12 @@ import {
   wildcard,
 } from '../../../../engine/security/acl-codes.ts';
 import { CommandError } from '../../../kit/command-error.ts';
-import type { Declared } from '../declared.ts';
+import type { DesiredState } from '../desired-state.ts';
 import { resourceKeys } from '../formats/own.ts';
-import { byName, type Difference, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 import { protectedFlag, protectionByAcls } from './protected-users.ts';
 
-export async function planAcls(planning: Planning): Promise<Step[]> {
+export async function planAcls(planning: PlanContext): Promise<Step[]> {
   const { client, declared } = planning;
   for (const rule of declared.rules.values()) noteLikelyMistakes(rule, planning);
   const present = await describeAcls(client);
@@ -39,7 +39,7 @@ export async function planAcls(planning: Planning): Promise<Step[]> {
   ];
 }
 
-function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: AclContent): boolean {
+function isUndeclared({ rules, complete, keptPrincipals }: DesiredState, rule: AclContent): boolean {
   if (rules.has(contentOf(rule)) || keptPrincipals.has(rule.principal)) return false;
   // Strimzi manages only the ACLs of named users.
   return complete.has('acls') || /^User:(?!\*$|ANONYMOUS$)/.test(rule.principal);
@@ -48,7 +48,7 @@ function isUndeclared({ rules, complete, keptPrincipals }: Declared, rule: AclCo
 /** Notes ACLs that brokers accept but that match nothing. */
 function noteLikelyMistakes(
   { principal, resourceType, resourceName, patternType }: AclContent,
-  { note }: Planning,
+  { note }: PlanContext,
 ): void {
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
     note(`${principal} matches no user: the type is case-sensitive, as in User:${principal.slice('User:'.length)}`);

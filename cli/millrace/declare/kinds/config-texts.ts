@@ -4,7 +4,7 @@ import { didYouMean } from '../../../../engine/base/similar-word.ts';
 import { dynamicOnlyBrokerKeys, nodeKeys } from '../../../../engine/metadata/config/definitions.ts';
 import { brokerSynonyms } from '../../../../engine/metadata/config/synonyms.ts';
 import { CommandError } from '../../../kit/command-error.ts';
-import type { GivenSettings } from '../declared.ts';
+import type { GivenSettings } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 
 function brokerKey(name: string) {
@@ -29,7 +29,7 @@ export function unknownKeyNote(name: string): string | undefined {
  *
  * @param written the configs as written in the file.
  */
-export function refuseConfigs(
+export function throwIfConfigError(
   { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
   about: string,
   configs: GivenSettings,

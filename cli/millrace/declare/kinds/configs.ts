@@ -4,8 +4,8 @@ import {
   type ConfigResource,
   configSource,
   describeConfigs,
-  placeOf,
   resourceType,
+  targetOf,
 } from '../../../../client/describe-configs.ts';
 import { throwIfError } from '../../../../client/errors.ts';
 import {
@@ -18,9 +18,17 @@ import {
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult as Setting } from '../../../../engine/protocol/generated/describe-configs-response.js';
 import { CommandError } from '../../../kit/command-error.ts';
-import { defaultName, type GivenSettings } from '../declared.ts';
-import { byName, type Difference, inRequests, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
-import { isSecretKey, refuseConfigs, unknownKeyNote } from './config-texts.ts';
+import { defaultName, type GivenSettings } from '../desired-state.ts';
+import {
+  byName,
+  type Difference,
+  type PlanContext,
+  type Sources,
+  type Step,
+  splitIntoRequests,
+  stepsOf,
+} from '../steps.ts';
+import { isSecretKey, throwIfConfigError, unknownKeyNote } from './config-texts.ts';
 import { deletesRecords } from './retention.ts';
 import { mustKeepRecords, retentionKeys } from './server-topics.ts';
 
@@ -45,7 +53,7 @@ function weightOf(owner: Owner): number {
 /** Includes inherited defaults. */
 export async function allSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = new Map<string, Setting[]>();
-  for (const some of inRequests(names, () => weightOf(owner))) {
+  for (const some of splitIntoRequests(names, () => weightOf(owner))) {
     const responses = await describeConfigs(
       client,
       some.map((name) => resourceOf(owner, name)),
@@ -55,15 +63,15 @@ export async function allSettings(client: Client, owner: Owner, names: readonly 
   return found;
 }
 
-function ownAmong(owner: Owner, name: string, all: readonly Setting[]): Setting[] {
+function overridesAmong(owner: Owner, name: string, all: readonly Setting[]): Setting[] {
   const source = owner === 'broker' && name === defaultName ? configSource.allBrokers : configSource[owner];
   return all.filter((each) => each.configSource === source);
 }
 
 /** Only each resource's own overrides. */
-export async function ownSettings(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
+export async function readOverrides(client: Client, owner: Owner, names: readonly string[]): Promise<SettingsByName> {
   const found = await allSettings(client, owner, names);
-  return new Map(Array.from(found, ([name, all]) => [name, ownAmong(owner, name, all)]));
+  return new Map(Array.from(found, ([name, all]) => [name, overridesAmong(owner, name, all)]));
 }
 
 /** Brokers normalize values: `0` becomes `0.0`, and `a, b` becomes `a,b`. */
@@ -89,9 +97,9 @@ function settingEdit(
   name: string,
   wanted: GivenSettings,
   all: readonly Setting[],
-  planning: Planning,
+  planning: PlanContext,
 ): Edit {
-  const own = ownAmong(owner, name, all);
+  const own = overridesAmong(owner, name, all);
   const values = new Map<string, string>();
   const details: string[] = [];
   for (const [key, given] of wanted) {
@@ -109,7 +117,7 @@ function settingEdit(
     if (typeof given !== 'string' || isHidden || isSecretKey(key)) details.push(`${key}: (secret)`);
     else details.push(`${key}: ${present?.value ?? '(default)'} -> ${value}`);
   }
-  return { name, values, change: withLoss({ action: 'change', kind: owner, name, details }, values, all) };
+  return { name, values, change: flagDataLoss({ action: 'change', kind: owner, name, details }, values, all) };
 }
 
 function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefined, all: readonly Setting[]): Edit {
@@ -118,18 +126,20 @@ function removalEdit(owner: Owner, name: string, wanted: GivenSettings | undefin
     // The controller sets this config automatically, and does not allow it to be deleted.
     return owner === 'broker' && name === defaultName && key === 'min.insync.replicas';
   };
-  const others = declarable(ownAmong(owner, name, all)).filter((each) => !wanted?.has(each.name) && !stays(each.name));
+  const others = declarable(overridesAmong(owner, name, all)).filter(
+    (each) => !wanted?.has(each.name) && !stays(each.name),
+  );
   const details = others.map((each) => `${each.name}: ${each.value}`);
   const values = new Map(others.map((each) => [each.name, null]));
   return {
     name,
     values,
-    change: withLoss({ action: 'remove', kind: `settings of ${owner}`, name, details }, values, all),
+    change: flagDataLoss({ action: 'remove', kind: `settings of ${owner}`, name, details }, values, all),
   };
 }
 
 /** Marks a change after which the brokers delete records. */
-function withLoss(change: Difference, values: Edit['values'], before: readonly Setting[]): Difference {
+function flagDataLoss(change: Difference, values: Edit['values'], before: readonly Setting[]): Difference {
   const keys = before
     .filter(({ name, value }) => value !== null && values.has(name) && deletesRecords(name, value, values.get(name)!))
     .map(({ name }) => name);
@@ -158,7 +168,7 @@ export function configSteps(
   owner: Owner,
   wanted: ReadonlyMap<string, GivenSettings>,
   present: SettingsByName,
-  planning: Planning,
+  planning: PlanContext,
 ): Step[] {
   const all = [...present];
   const set = all.map(([name, settings]) =>
@@ -179,7 +189,7 @@ export function configSteps(
 }
 
 async function alter(
-  { client, declared }: Planning,
+  { client, declared }: PlanContext,
   owner: Owner,
   edits: readonly Edit[],
   validateOnly: boolean,
@@ -189,13 +199,18 @@ async function alter(
     resourceName: resourceOf(owner, name).name,
     configs: Array.from(values, ([key, value]) => ({ name: key, value, configOperation: value === null ? 1 : 0 })),
   }));
-  const place = placeOf(resourceOf(owner, edits[0]!.name));
+  const place = targetOf(resourceOf(owner, edits[0]!.name));
   const { responses } = await client.call(apiKey.IncrementalAlterConfigs, { resources, validateOnly }, place);
   const named = declared[`${owner}s`];
   for (const each of responses) {
     const name = each.resourceName || defaultName;
     const given = named.get(name) ?? new Map();
-    refuseConfigs(each, `${owner} ${name}`, 'configs' in given ? given.configs : given, named.writtenConfigs.get(name));
+    throwIfConfigError(
+      each,
+      `${owner} ${name}`,
+      'configs' in given ? given.configs : given,
+      named.writtenConfigs.get(name),
+    );
   }
 }
 
@@ -209,7 +224,7 @@ async function groupNames(client: Client): Promise<string[]> {
   return response.configResources.map(({ resourceName }) => resourceName);
 }
 
-export async function planBrokers(planning: Planning): Promise<Step[]> {
+export async function planBrokers(planning: PlanContext): Promise<Step[]> {
   const { client, declared } = planning;
   const names = await brokerNames(client);
   const away = [...declared.brokers.keys()].find((name) => !names.includes(name));
@@ -217,7 +232,7 @@ export async function planBrokers(planning: Planning): Promise<Step[]> {
   return configSteps('broker', declared.brokers, await allSettings(client, 'broker', names), planning);
 }
 
-export async function planGroups(planning: Planning): Promise<Step[]> {
+export async function planGroups(planning: PlanContext): Promise<Step[]> {
   const { client, declared } = planning;
   const names = new Set([...declared.groups.keys(), ...(await groupNames(client))]);
   return configSteps('group', declared.groups, await allSettings(client, 'group', [...names]), planning);
@@ -230,7 +245,7 @@ export function exportedSettings(own: readonly Setting[]): { configs?: Map<strin
 
 async function exportOwners({ client, note }: Sources, owner: Owner, names: readonly string[]) {
   const exported = new Map<string, object>();
-  for (const [name, own] of await ownSettings(client, owner, names)) {
+  for (const [name, own] of await readOverrides(client, owner, names)) {
     const hidden = own.filter((each) => each.value === null && !isMirrorKey(each.name));
     for (const each of hidden) note(`${each.name} of ${owner} ${name} is hidden and left out`);
     if (declarable(own).length > 0) exported.set(name, exportedSettings(own));

@@ -13,8 +13,8 @@ import {
   changeMirror,
   checkNewMirror,
   createMirror,
-  firstDefinition,
-  isMoved,
+  hasNewAddress,
+  initialDefinition,
   removeMirror,
   setMirrorState,
 } from '../../../../operations/mirror/definitions.ts';
@@ -23,13 +23,13 @@ import { mirrorProblems } from '../../../../operations/mirror/problems.ts';
 import { readMirrorStatus, skippedIn } from '../../../../operations/mirror/status.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { checkKeptProperties, checkSameSource, connectSource, storedProperties } from '../../mirror/source.ts';
-import type { DeclaredMirror } from '../declared.ts';
+import type { DeclaredMirror } from '../desired-state.ts';
 import { mirrorFields } from '../formats/mirror.ts';
-import type { Planning, Sources, Step } from '../steps.ts';
+import type { PlanContext, Sources, Step } from '../steps.ts';
 
 const startTimeoutMs = 300_000;
 
-async function presentMirrors(client: Client): Promise<Map<string, MirrorDefinition>> {
+async function existingMirrors(client: Client): Promise<Map<string, MirrorDefinition>> {
   try {
     return definitionsIn(await surveyBrokers(client));
   } catch (error) {
@@ -38,9 +38,9 @@ async function presentMirrors(client: Client): Promise<Map<string, MirrorDefinit
   }
 }
 
-export async function planMirrors(planning: Planning): Promise<Step[]> {
+export async function planMirrors(planning: PlanContext): Promise<Step[]> {
   const { client, declared, note, noteKept } = planning;
-  const present = await presentMirrors(client);
+  const present = await existingMirrors(client);
   const steps: Step[] = [];
   for (const [name, mirror] of declared.mirrors) {
     const current = present.get(name);
@@ -72,13 +72,13 @@ async function propertiesOf(name: string, { sourceConfig }: DeclaredMirror): Pro
 const valueText = (value: unknown): string =>
   Array.isArray(value) ? JSON.stringify(value) : `${value ?? '(default)'}`;
 
-function creationStep(name: string, mirror: DeclaredMirror, planning: Planning): Step {
+function creationStep(name: string, mirror: DeclaredMirror, planning: PlanContext): Step {
   const { client, declared } = planning;
   const { options } = mirror;
   const prepare = async () => {
     const properties = await propertiesOf(name, mirror);
     await using source = await connectSource(client, options.bootstrapServers, properties);
-    const definition = firstDefinition(options, source.clusterId);
+    const definition = initialDefinition(options, source.clusterId);
     await checkNewMirror(client, name, definition);
     return { definition, properties, topics: (await source.client.admin.topics()).filter(topicSelection(options)) };
   };
@@ -97,7 +97,7 @@ function creationStep(name: string, mirror: DeclaredMirror, planning: Planning):
   return { changes: [{ action: 'add', kind: 'mirror', name, details }], check, execute };
 }
 
-function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefinition, planning: Planning): Step[] {
+function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefinition, planning: PlanContext): Step[] {
   const { client, setsSecrets, note } = planning;
   const { options, sourceConfig } = mirror;
   const [before, after] = [mirrorFields(current), mirrorFields(options)];
@@ -105,7 +105,7 @@ function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefini
     const [old, next] = [valueText(before.get(key)), valueText(after.get(key))];
     return old === next ? [] : `${key}: ${old} -> ${next}`;
   });
-  const setsProperties = sourceConfig !== undefined && (setsSecrets || isMoved(current, options));
+  const setsProperties = sourceConfig !== undefined && (setsSecrets || hasNewAddress(current, options));
   if (setsProperties) details.push('source-config: (secret)');
   else if (sourceConfig)
     note(`source-config of mirror ${name} cannot be read and is left unchanged; --set-secrets writes it`);
@@ -121,7 +121,7 @@ function changeSteps(name: string, mirror: DeclaredMirror, current: MirrorDefini
   return [{ changes: [{ action: 'change', kind: 'mirror', name, details }], check, execute }];
 }
 
-async function awaitStart(name: string, { client, note }: Planning, failureOf = startFailure): Promise<void> {
+async function awaitStart(name: string, { client, note }: PlanContext, failureOf = startFailure): Promise<void> {
   const started = await untilStarted(client, name, startTimeoutMs);
   for (const { what, advice } of mirrorProblems(started.status)) note(`${what} ${advice}`);
   for (const skipped of skippedIn(started.status.sync)) note(skipped);
@@ -130,14 +130,14 @@ async function awaitStart(name: string, { client, note }: Planning, failureOf = 
 }
 
 function removalStep(client: Client, name: string): Step {
-  const refuseReadOnly = async (): Promise<void> => {
+  const requireWritable = async (): Promise<void> => {
     if ((await readMirrorStatus(client, name)).topics.length === 0) return;
     throw new CommandError(`mirror ${name} now has read-only topics; see \`millrace mirror status ${name}\``);
   };
   const execute = async (): Promise<void> => {
-    await refuseReadOnly();
+    await requireWritable();
     await setMirrorState(client, name, 'STOPPED');
-    await refuseReadOnly();
+    await requireWritable();
     await removeMirror(client, name);
   };
   const details = ['with its client properties'];
@@ -147,7 +147,7 @@ function removalStep(client: Client, name: string): Step {
 export async function exportMirrors({ client, note }: Sources): Promise<object | undefined> {
   const exported = new Map<string, object>();
   try {
-    for (const [name, definition] of await presentMirrors(client)) {
+    for (const [name, definition] of await existingMirrors(client)) {
       if (definition.state === 'STOPPED') continue;
       exported.set(name, mirrorFields(definition));
       note(`source-config of mirror ${name} is hidden and left out`);

@@ -5,7 +5,7 @@ import { KafkaError } from '../../../../client/errors.ts';
 import type { AclContent } from '../../../../engine/metadata/acls.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { aclOperation, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
-import type { Planning } from '../steps.ts';
+import type { PlanContext } from '../steps.ts';
 
 export const protectedFlag = '--prune-protected';
 
@@ -13,7 +13,10 @@ export const protectedFlag = '--prune-protected';
 export type UserProtection = (principal: string) => string | undefined;
 
 /** The principals that these ACLs allow to act as a broker, and the one that `apply` runs as. */
-export function protectionByAcls({ ownUser, prunesProtected }: Planning, rules: readonly AclContent[]): UserProtection {
+export function protectionByAcls(
+  { ownUser, prunesProtected }: PlanContext,
+  rules: readonly AclContent[],
+): UserProtection {
   const actsAsBroker = ({ resourceType: type, operation, permissionType }: AclContent): boolean =>
     type === aclResource.Cluster &&
     permissionType === aclPermission.allow &&
@@ -27,7 +30,7 @@ export function protectionByAcls({ ownUser, prunesProtected }: Planning, rules: 
 }
 
 /** @param users all users with SCRAM credentials. */
-export async function protectionOfUsers(planning: Planning, users: readonly string[]): Promise<UserProtection> {
+export async function protectionOfUsers(planning: PlanContext, users: readonly string[]): Promise<UserProtection> {
   if (planning.prunesProtected) return () => undefined;
   const rules = (await describeAcls(planning.client)) ?? [];
   const byRules = protectionByAcls(planning, rules);
@@ -43,7 +46,7 @@ export async function protectionOfUsers(planning: Planning, users: readonly stri
 }
 
 /** Null if `super.users` is not known: Apache Kafka hides it, and the user may lack DescribeConfigs. */
-async function readBrokers({ client }: Planning): Promise<{ superUsers: Set<string>; usesScram: boolean } | null> {
+async function readBrokers({ client }: PlanContext): Promise<{ superUsers: Set<string>; usesScram: boolean } | null> {
   const read = (id: number) => describeConfigs(client, [{ type: resourceType.broker, name: String(id) }]);
   try {
     const configs = (await Promise.all((await client.admin.nodes()).map(read))).flat(2);

@@ -1,12 +1,12 @@
 import { allQuotas, changeQuotas, type EntityLimits, type EntityNames } from '../../../../client/quotas.ts';
-import { type Declared, defaultName, entityName } from '../declared.ts';
-import { byName, type Difference, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
+import { type DesiredState, defaultName, entityName } from '../desired-state.ts';
+import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 
 interface Edit extends EntityLimits<number | null> {
   readonly change: Difference;
 }
 
-export async function planQuotas({ client, declared }: Planning): Promise<Step[]> {
+export async function planQuotas({ client, declared }: PlanContext): Promise<Step[]> {
   const present = new Map((await allQuotas(client)).map((quota) => [entityName(quota.entity), quota]));
   const set = Array.from(declared.quotas, ([name, { entity, limits }]): Edit => {
     const before = present.get(name)?.limits;
@@ -35,7 +35,7 @@ export async function planQuotas({ client, declared }: Planning): Promise<Step[]
 }
 
 /** Strimzi and JulieOps manage only the quotas of single users. */
-function mayPrune({ complete, keptPrincipals }: Declared, entity: EntityNames): boolean {
+function mayPrune({ complete, keptPrincipals }: DesiredState, entity: EntityNames): boolean {
   const isOfOneUser = typeof entity.user === 'string' && Object.keys(entity).length === 1;
   return isOfOneUser ? !keptPrincipals.has(`User:${entity.user}`) : complete.has('quotas');
 }

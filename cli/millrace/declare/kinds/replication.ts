@@ -1,5 +1,5 @@
 /** Changes the replication factor of existing topics. */
-import { partitionName } from '../../../../client/ask-leaders.ts';
+import { partitionName } from '../../../../client/call-leaders.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { KnownPartition, KnownTopic } from '../../../../client/cluster.ts';
 import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
@@ -7,7 +7,7 @@ import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { readDisks } from '../../../../operations/balance/survey.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
-import { type Difference, inRequests, type Planning, type Step } from '../steps.ts';
+import { type Difference, type PlanContext, type Step, splitIntoRequests } from '../steps.ts';
 import type { SettingsByName } from './configs.ts';
 
 /** For partitions being reassigned, substitutes the target replicas. */
@@ -22,10 +22,10 @@ export async function withTargetReplicas(client: Client, topics: readonly KnownT
   }));
 }
 
-export interface Placing {
+export interface PlacementState {
   /** The racks of the live, uncordoned brokers. */
   readonly racks: ReadonlyMap<number, string | null>;
-  /** The replicas of the topic on each broker; `resized` keeps it up to date. */
+  /** The replicas of the topic on each broker; `resizeReplicas` keeps it up to date. */
   readonly loads: Map<number, number>;
 }
 
@@ -33,10 +33,10 @@ export interface Placing {
  * Grows or shrinks a partition's replica list. Prefers to keep the leader and ISR, and to add unused racks and lightly
  * loaded brokers.
  */
-export function resized(
+export function resizeReplicas(
   { replicas, leader, inSyncReplicas }: KnownPartition,
   count: number,
-  placing: Placing,
+  placing: PlacementState,
 ): number[] {
   const { racks, loads } = placing;
   const isGrowing = count > replicas.length;
@@ -60,7 +60,7 @@ export function resized(
 }
 
 export async function replicationSteps(
-  { client, declared }: Planning,
+  { client, declared }: PlanContext,
   present: readonly KnownTopic[],
   settings: SettingsByName,
 ): Promise<Step[]> {
@@ -84,9 +84,9 @@ export async function replicationSteps(
       ...(change.isIrreversible &&
         count < Math.max(2, minInSync) && { question: `Leave topic ${topic.name} with ${risk}?` }),
       // One check covers all topics.
-      ...(at === 0 && { check: () => refuseChanged(client, topics) }),
+      ...(at === 0 && { check: () => requireUnchanged(client, topics) }),
       execute: async () => {
-        for (const some of inRequests(moves)) {
+        for (const some of splitIntoRequests(moves)) {
           const [refused] = await alterReassignments(client, some, true);
           if (refused !== undefined) throw new CommandError(`partition ${partitionName(refused)}: ${refused.text}`);
         }
@@ -95,7 +95,7 @@ export async function replicationSteps(
   });
 }
 
-interface Brokers extends Pick<Placing, 'racks'> {
+interface Brokers extends Pick<PlacementState, 'racks'> {
   readonly cordoned: readonly number[];
 }
 
@@ -119,7 +119,11 @@ function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordo
   for (const { replicas } of partitions) for (const id of replicas) loads.set(id, (loads.get(id) ?? 0) + 1);
   const moves = partitions
     .filter(({ replicas }) => replicas.length !== count)
-    .map((each) => ({ topic: name, partition: each.partition, replicas: resized(each, count, { racks, loads }) }));
+    .map((each) => ({
+      topic: name,
+      partition: each.partition,
+      replicas: resizeReplicas(each, count, { racks, loads }),
+    }));
   const closed = cordoned.find((id) => moves.some(({ replicas }) => replicas.includes(id)));
   if (closed === undefined) return moves;
   throw new CommandError(`topic ${name} cannot be reassigned while it has replicas on the cordoned broker ${closed}`);
@@ -135,7 +139,7 @@ function changeOf({ name, partitions }: KnownTopic, count: number): Difference {
 }
 
 /** Another command may have moved replicas during the prompt, or while `apply` waited for the lease. */
-async function refuseChanged(client: Client, planned: readonly KnownTopic[]): Promise<void> {
+async function requireUnchanged(client: Client, planned: readonly KnownTopic[]): Promise<void> {
   const placement = ({ id, partitions }: KnownTopic): string =>
     JSON.stringify([id, partitions.map(({ replicas }) => replicas)]);
   const now = new Set((await withTargetReplicas(client, (await client.admin.listTopics()).visible)).map(placement));

@@ -1,22 +1,22 @@
 /** Subjects of a schema registry. */
 import { CommandError } from '../../../kit/command-error.ts';
-import type { DeclaredSubject, SchemaVersion } from '../declared.ts';
+import type { DeclaredSubject, SchemaVersion } from '../desired-state.ts';
 import type { Registry } from '../registry.ts';
-import type { Planning, Sources, Step } from '../steps.ts';
+import type { PlanContext, Sources, Step } from '../steps.ts';
 
-async function levelOf(registry: Registry, name: string): Promise<string | undefined> {
+async function compatibilityLevelOf(registry: Registry, name: string): Promise<string | undefined> {
   const found = await registry.find<{ compatibilityLevel?: string }>('GET', `/config/${encodeURIComponent(name)}`);
   return found?.compatibilityLevel ?? undefined;
 }
 
-export async function planSchemas({ registry, declared }: Planning): Promise<Step[]> {
+export async function planSchemas({ registry, declared }: PlanContext): Promise<Step[]> {
   if (registry === undefined)
     throw new CommandError('schemas are declared: specify their registry with --registry URL');
   const present = new Set(await registry.call<string[]>('GET', '/subjects'));
   const steps: Step[] = [];
   /** Subjects that will get new versions. Schemas that reference them cannot be validated in advance. */
   const changing = new Set<string>();
-  for (const [name, subject] of referredFirst(declared.subjects)) {
+  for (const [name, subject] of inDependencyOrder(declared.subjects)) {
     const step = await subjectStep(registry, name, subject, present.has(name), changing);
     if (step !== undefined) steps.push(step);
   }
@@ -24,7 +24,7 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
   const others = [...present].filter((name) => declared.complete.has('schemas') && !declared.subjects.has(name));
   const histories = new Map<string, { versions: SchemaVersion[] }>();
   for (const name of others) histories.set(name, { versions: await versionsOf(registry, name) });
-  for (const [name] of referredFirst(histories).reverse()) {
+  for (const [name] of inDependencyOrder(histories).reverse()) {
     steps.push({
       changes: [{ action: 'remove', kind: 'subject', name, details: ['soft delete: records keep their schemas'] }],
       execute: () => registry.call('DELETE', `/subjects/${encodeURIComponent(name)}`),
@@ -34,7 +34,9 @@ export async function planSchemas({ registry, declared }: Planning): Promise<Ste
 }
 
 /** Sorts subjects topologically, with referenced subjects first. */
-function referredFirst<T extends Pick<DeclaredSubject, 'versions'>>(subjects: ReadonlyMap<string, T>): [string, T][] {
+function inDependencyOrder<T extends Pick<DeclaredSubject, 'versions'>>(
+  subjects: ReadonlyMap<string, T>,
+): [string, T][] {
   const ordered: [string, T][] = [];
   const seen = new Set<string>();
   const visit = (name: string): void => {
@@ -65,7 +67,7 @@ async function subjectStep(
       (await registry.find('POST', `/subjects/${path}`, version));
     if (!isKnown) missing.push(version);
   }
-  const before = await levelOf(registry, name);
+  const before = await compatibilityLevelOf(registry, name);
   const level = compatibility === before ? undefined : compatibility;
   if (missing.length === 0 && level === undefined) return undefined;
   const details = missing.map(({ schemaType }) => `a new version (${schemaType})`);
@@ -133,7 +135,7 @@ export async function exportSchemas({ registry, note }: Sources): Promise<object
         ruleSet: ruleSet ? JSON.stringify(ruleSet) : undefined,
       }),
     );
-    const compatibility = await levelOf(registry, name);
+    const compatibility = await compatibilityLevelOf(registry, name);
     subjects.set(name, { compatibility, ...(versions.length === 1 ? versions[0] : { versions }) });
   }
   return subjects;

@@ -8,16 +8,16 @@ import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { namesText } from '../../../../operations/balance/explain.ts';
 import { mirrorsOfTopics } from '../../../../operations/mirror/topics.ts';
 import { CommandError } from '../../../kit/command-error.ts';
-import type { DeclaredTopic } from '../declared.ts';
-import { byName, type Planning, type Sources, type Step, stepsOf } from '../steps.ts';
-import { isSecretKey, refuseConfigs } from './config-texts.ts';
-import { allSettings, configSteps, exportedSettings, ownSettings, type SettingsByName } from './configs.ts';
+import type { DeclaredTopic } from '../desired-state.ts';
+import { byName, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
+import { isSecretKey, throwIfConfigError } from './config-texts.ts';
+import { allSettings, configSteps, exportedSettings, readOverrides, type SettingsByName } from './configs.ts';
 import { replicationSteps, withTargetReplicas } from './replication.ts';
 import { isServerTopic, withoutRetention } from './server-topics.ts';
 
 const timeoutMs = 30_000;
 
-export async function planTopics(planning: Planning): Promise<Step[]> {
+export async function planTopics(planning: PlanContext): Promise<Step[]> {
   const { client, declared, note } = planning;
   const { visible: present, gaps } = await client.admin.listTopics();
   for (const gap of await gaps()) note(gap.slice(0, -1));
@@ -46,7 +46,7 @@ export async function planTopics(planning: Planning): Promise<Step[]> {
     ),
     // Change the replication factor first, so that new partitions inherit it.
     ...(await replicationSteps(planning, kept, settings)),
-    ...growthSteps(planning, kept),
+    ...addPartitionsSteps(planning, kept),
     ...configSteps('topic', wanted, settings, planning),
     ...deletionSteps(client, await withoutMirrored(planning, undeclaredTopics(planning, present))),
   ];
@@ -66,7 +66,7 @@ function withConfig(settings: SettingsByName, key: string): string[] {
 }
 
 /** A declared mirror also covers its topics after promotion, until the files list them instead. */
-async function withoutMirrored({ client, declared, noteKept }: Planning, topics: readonly KnownTopic[]) {
+async function withoutMirrored({ client, declared, noteKept }: PlanContext, topics: readonly KnownTopic[]) {
   const names = topics.map(({ name }) => name);
   const readOnly = await mirrorsOfTopics(client, names);
   const selections = Array.from(declared.mirrors.values(), ({ options }) => topicSelection(options));
@@ -75,7 +75,7 @@ async function withoutMirrored({ client, declared, noteKept }: Planning, topics:
   return topics.filter(({ name }) => !kept.has(name));
 }
 
-function undeclaredTopics({ declared, noteKept }: Planning, present: readonly KnownTopic[]): KnownTopic[] {
+function undeclaredTopics({ declared, noteKept }: PlanContext, present: readonly KnownTopic[]): KnownTopic[] {
   const { topics, keptTopics, keptPrefixes, complete } = declared;
   const isKept = (name: string): boolean =>
     topics.has(name) || keptTopics.has(name) || keptPrefixes.some((prefix) => name.startsWith(prefix));
@@ -88,7 +88,10 @@ function undeclaredTopics({ declared, noteKept }: Planning, present: readonly Kn
   return [];
 }
 
-function creationSteps({ client, declared }: Planning, topics: readonly (readonly [string, DeclaredTopic])[]): Step[] {
+function creationSteps(
+  { client, declared }: PlanContext,
+  topics: readonly (readonly [string, DeclaredTopic])[],
+): Step[] {
   return stepsOf(topics, {
     changeOf: ([name, { partitions, replication, configs }]) => {
       const settings = Array.from(
@@ -115,7 +118,7 @@ function creationSteps({ client, declared }: Planning, topics: readonly (readonl
       );
       for (const each of response.topics) {
         const { configs } = declared.topics.get(each.name)!;
-        refuseConfigs(each, `topic ${each.name}`, configs, declared.topics.writtenConfigs.get(each.name));
+        throwIfConfigError(each, `topic ${each.name}`, configs, declared.topics.writtenConfigs.get(each.name));
       }
     },
     validates: true,
@@ -123,7 +126,7 @@ function creationSteps({ client, declared }: Planning, topics: readonly (readonl
   });
 }
 
-function growthSteps({ client, declared }: Planning, present: readonly KnownTopic[]): Step[] {
+function addPartitionsSteps({ client, declared }: PlanContext, present: readonly KnownTopic[]): Step[] {
   const growing = present.flatMap(({ name, partitions: { length: before } }) => {
     const count = declared.topics.get(name)!.partitions ?? before;
     if (count >= before) return count === before ? [] : { name, before, count };
@@ -181,7 +184,7 @@ export async function exportTopics({ client, note }: Sources): Promise<object> {
     client,
     all.filter((topic) => !isServerTopic(topic)),
   );
-  const settings = await ownSettings(
+  const settings = await readOverrides(
     client,
     'topic',
     topics.map(({ name }) => name),

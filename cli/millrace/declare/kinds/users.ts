@@ -3,14 +3,14 @@ import type { Client } from '../../../../client/client.ts';
 import { alterCredentials, describeCredentials } from '../../../../client/scram-credentials.ts';
 import { type ScramMechanism, scramIterations } from '../../../../engine/security/sasl/mechanisms.ts';
 import { CommandError } from '../../../kit/command-error.ts';
-import type { Declared, DeclaredUser } from '../declared.ts';
-import { byName, type Planning, type Sources, type Step } from '../steps.ts';
+import type { DeclaredUser, DesiredState } from '../desired-state.ts';
+import { byName, type PlanContext, type Sources, type Step } from '../steps.ts';
 import { protectedFlag, protectionOfUsers, type UserProtection } from './protected-users.ts';
 
 /** A user's SCRAM iteration count, by mechanism. */
 type Credentials = ReadonlyMap<ScramMechanism, number>;
 
-async function presentUsers(client: Client): Promise<Map<string, Credentials>> {
+async function existingUsers(client: Client): Promise<Map<string, Credentials>> {
   const users = await describeCredentials(client, undefined, { controller: true });
   return byName(
     users.map(({ name, credentials }) => {
@@ -22,12 +22,12 @@ async function presentUsers(client: Client): Promise<Map<string, Credentials>> {
   );
 }
 
-export async function planUsers(planning: Planning): Promise<Step[]> {
+export async function planUsers(planning: PlanContext): Promise<Step[]> {
   const { client, declared } = planning;
-  const present = await presentUsers(client);
+  const present = await existingUsers(client);
   const steps: Step[] = [];
   for (const [name, user] of declared.users)
-    steps.push(...(await settingSteps(name, user, present.get(name), planning)));
+    steps.push(...(await upsertSteps(name, user, present.get(name), planning)));
   let protection: UserProtection | undefined;
   for (const [name, credentials] of present) {
     const others = [...credentials.keys()].filter((each) => isUndeclared(declared, name, each));
@@ -50,17 +50,21 @@ export async function planUsers(planning: Planning): Promise<Step[]> {
   return steps;
 }
 
-function isUndeclared({ users, complete, keptPrincipals }: Declared, name: string, mechanism: ScramMechanism): boolean {
+function isUndeclared(
+  { users, complete, keptPrincipals }: DesiredState,
+  name: string,
+  mechanism: ScramMechanism,
+): boolean {
   if (users.get(name)?.mechanisms.includes(mechanism) || keptPrincipals.has(`User:${name}`)) return false;
   // Strimzi manages only this mechanism.
   return complete.has('users') || mechanism.name === 'SCRAM-SHA-512';
 }
 
-async function settingSteps(
+async function upsertSteps(
   name: string,
   user: DeclaredUser,
   present: Credentials | undefined,
-  planning: Planning,
+  planning: PlanContext,
 ): Promise<Step[]> {
   const missing = user.mechanisms.filter((each) => !present?.has(each));
   if (user.password === undefined) {
@@ -70,7 +74,7 @@ async function settingSteps(
   }
   const password = user.password.read();
   const known = user.mechanisms.filter((each) => present?.has(each));
-  const set = [...missing, ...(await withOtherPassword(name, known, password, planning))];
+  const set = [...missing, ...(await mechanismsToUpdate(name, known, password, planning))];
   if (set.length === 0) return [];
   const details = set.map((each) => (present?.has(each) ? `${each.name}: a new password` : each.name));
   const execute = async (): Promise<void> => {
@@ -83,7 +87,12 @@ async function settingSteps(
 }
 
 /** Passwords cannot be read back, so the declared one is checked by authenticating. */
-async function withOtherPassword(name: string, known: readonly ScramMechanism[], password: string, planning: Planning) {
+async function mechanismsToUpdate(
+  name: string,
+  known: readonly ScramMechanism[],
+  password: string,
+  planning: PlanContext,
+) {
   if (known.length === 0 || planning.setsSecrets) return known;
   const results = await Promise.all(known.map((each) => planning.authenticates(name, each, password)));
   // An old password must not stay valid with a mechanism that could not be tried.
@@ -94,7 +103,7 @@ async function withOtherPassword(name: string, known: readonly ScramMechanism[],
 }
 
 export async function exportUsers({ client }: Sources): Promise<object> {
-  const users = await presentUsers(client);
+  const users = await existingUsers(client);
   return new Map(
     Array.from(users, ([name, credentials]) => [
       name,

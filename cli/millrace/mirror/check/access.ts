@@ -7,8 +7,8 @@ import { everyUser } from '../../../../engine/security/acl-codes.ts';
 import { groupSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { sourceGaps } from '../../../../operations/mirror/source-gaps.ts';
-import { entityName } from '../../declare/declared.ts';
-import { about, type CheckFinding, type DryRun, finding } from './findings.ts';
+import { entityName } from '../../declare/desired-state.ts';
+import { type CheckFinding, type DryRun, finding, findingIfAny } from './findings.ts';
 
 export async function* checkGroups({ own, source, options }: DryRun): AsyncIterable<CheckFinding> {
   if (options.groupsInclude.length === 0) return yield finding('warning', 'No group offsets are copied.');
@@ -21,7 +21,7 @@ export async function* checkGroups({ own, source, options }: DryRun): AsyncItera
   const active = (await own.admin.groups()).filter(({ groupState }) => !['Empty', 'Dead'].includes(groupState));
   const activeIds = new Set(active.map(({ groupId }) => groupId));
   const skipped = groups.filter((id) => activeIds.has(id));
-  yield* about(skipped, 'warning', 'Offsets are not copied for groups with members here');
+  yield* findingIfAny(skipped, 'warning', 'Offsets are not copied for groups with members here');
 }
 
 export async function* checkAcls({ own, source, options }: DryRun): AsyncIterable<CheckFinding> {
@@ -32,7 +32,7 @@ export async function* checkAcls({ own, source, options }: DryRun): AsyncIterabl
   else yield finding(acls.length > 0 ? 'warning' : 'ok', `${count}, and without --acls none is copied.`);
   for (const gap of await sourceGaps(source.client, options.groupsInclude.length > 0)) yield finding('warning', gap);
   const principals = [...new Set(acls.map(({ principal }) => principal))].filter((each) => each !== everyUser);
-  yield* about(principals.sort(), 'warning', 'Principals in ACLs, which must be able to authenticate here');
+  yield* findingIfAny(principals.sort(), 'warning', 'Principals in ACLs, which must be able to authenticate here');
   if ((await describeAcls(own)) === null) {
     const text = 'This cluster has no authorizer, so it stores no ACLs and allows everything.';
     yield finding(options.copiesAcls ? 'blocker' : 'warning', text);
@@ -45,11 +45,11 @@ export async function* checkUsers({ own, source }: DryRun): AsyncIterable<CheckF
   const existing = new Set((await describeCredentials(own)).map(({ name }) => name));
   const missing = users.filter((name) => !existing.has(name));
   if (missing.length === 0) yield finding('ok', 'All SCRAM users exist here. Their passwords cannot be compared.');
-  yield* about(missing, 'warning', 'SCRAM passwords cannot be read, so create these users here');
+  yield* findingIfAny(missing, 'warning', 'SCRAM passwords cannot be read, so create these users here');
 }
 
 export async function* checkQuotas({ source }: DryRun): AsyncIterable<CheckFinding> {
   const names = (await allQuotas(source.client)).map(({ entity }) => entityName(entity)).sort();
   if (names.length === 0) yield finding('ok', 'The source has no quotas.');
-  yield* about(names, 'warning', 'Quotas are not copied; `millrace export` and `apply` move them');
+  yield* findingIfAny(names, 'warning', 'Quotas are not copied; `millrace export` and `apply` move them');
 }

@@ -6,10 +6,10 @@ import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '../../../../engine/protocol/generated/api-versions-response.js';
 import { configValue } from '../../../../mirror/sync/described-topics.ts';
 import { countText } from '../../../../operations/count-text.ts';
-import { checkNewMirror, firstDefinition } from '../../../../operations/mirror/definitions.ts';
+import { checkNewMirror, initialDefinition } from '../../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { maxVersionOf } from '../source.ts';
-import { about, type DryRun, factorOf, finding } from './findings.ts';
+import { type DryRun, factorOf, finding, findingIfAny } from './findings.ts';
 
 /** Only ZooKeeper-mode brokers support LeaderAndIsr. */
 const leaderAndIsrKey = 4;
@@ -49,7 +49,7 @@ export async function* checkSource({ source: { client, clusterId, versions } }: 
   yield finding('ok', `Cluster ${clusterId} has ${countText((await client.admin.nodes()).length, 'broker')}.`);
   yield finding('ok', versionText(versions));
   const features = versions.finalizedFeatures.map(({ name, maxVersionLevel }) => `${name}=${maxVersionLevel}`);
-  yield* about(features.sort(), 'ok', 'Its features');
+  yield* findingIfAny(features.sort(), 'ok', 'Its features');
   if (maxVersionOf(versions, apiKey.Metadata) < 13) {
     yield finding('warning', 'Clients older than Kafka 2.1 work with the source, but not here. No API lists them.');
   }
@@ -58,7 +58,7 @@ export async function* checkSource({ source: { client, clusterId, versions } }: 
 export async function* checkDestination(dryRun: DryRun) {
   const { own, ownBrokers, source, options, topics } = dryRun;
   try {
-    await checkNewMirror(own, randomUUID(), firstDefinition(options, source.clusterId));
+    await checkNewMirror(own, randomUUID(), initialDefinition(options, source.clusterId));
     yield finding('ok', `The controller and ${countText(ownBrokers.length, 'broker')} support mirroring.`);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
@@ -74,7 +74,7 @@ export async function* checkDestination(dryRun: DryRun) {
   if (options.replicationFactor !== null) return;
   const usual = Number(configValue(configs, 'default.replication.factor'));
   const fragile = topics.filter((topic) => factorOf(topic, dryRun) < usual).map(({ name }) => name);
-  yield* about(
+  yield* findingIfAny(
     fragile,
     'warning',
     `Without --replication-factor, topics get fewer replicas than the default of ${usual}`,

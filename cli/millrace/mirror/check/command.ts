@@ -1,13 +1,13 @@
 /** `millrace mirror check`: the dry run. It is a client of both clusters, and changes neither. */
 import type { Command } from 'commander';
-import { isError } from '../../../../client/ask-leaders.ts';
+import { isError } from '../../../../client/call-leaders.ts';
 import { KafkaError } from '../../../../client/errors.ts';
 import { mirrorLevel } from '../../../../engine/base/mirror.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { type Context, printable } from '../../context.ts';
-import { some } from '../../restore/notes.ts';
+import { abbreviateList } from '../../restore/notes.ts';
 import { newMirrorOf } from '../flags.ts';
 import { MirrorOutput } from '../report.ts';
 import { connectSource } from '../source.ts';
@@ -46,7 +46,9 @@ export async function check(command: Command, context: Context): Promise<void> {
       for await (const found of findingsOf(subject, dryRun)) {
         const { level, text, names } = found;
         findings.push({ subject, ...found });
-        const line = printable(`${subject.padEnd(11)}  ${text}${names.length === 0 ? '' : `: ${some(names)}`}`);
+        const line = printable(
+          `${subject.padEnd(11)}  ${text}${names.length === 0 ? '' : `: ${abbreviateList(names)}`}`,
+        );
         if (format === 'table') context.say(`${context.style(colors[level], level.padEnd(7))}  ${line}`);
       }
     }

@@ -33,7 +33,7 @@ export function finding(level: Level, text: string, names: readonly string[] = [
 }
 
 /** No finding if there are no names. */
-export function about(names: readonly string[], level: Level, text: string): CheckFinding[] {
+export function findingIfAny(names: readonly string[], level: Level, text: string): CheckFinding[] {
   return names.length === 0 ? [] : [finding(level, text, names)];
 }
 

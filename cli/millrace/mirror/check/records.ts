@@ -1,5 +1,5 @@
 /** Checks that the source's records are readable, and estimates the disk space and time needed to mirror them. */
-import { partitionName } from '../../../../client/ask-leaders.ts';
+import { partitionName } from '../../../../client/call-leaders.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
 import { throwIfError } from '../../../../client/errors.ts';
@@ -7,15 +7,15 @@ import { apiKey } from '../../../../engine/protocol/api-table.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import { readDisks } from '../../../../operations/balance/survey.ts';
 import { countText } from '../../../../operations/count-text.ts';
-import { inPieces } from '../../../../operations/in-pieces.ts';
+import { inChunks } from '../../../../operations/in-chunks.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
-import { about, type DryRun, factorOf, finding } from './findings.ts';
+import { type DryRun, factorOf, finding, findingIfAny } from './findings.ts';
 
 /** Later versions name topics by their IDs. */
 const lastVersionWithNames = 12;
 const sample = { fetchBytes: 4 * 2 ** 20, maxBytes: 64 * 2 ** 20, maxMs: 2000, maxPartitions: 64, minBytes: 2 ** 20 };
 
-interface Led extends TopicPartition {
+interface PartitionWithLeader extends TopicPartition {
   readonly leader: number;
 }
 
@@ -42,7 +42,7 @@ export async function* checkReading({ source, topics }: DryRun) {
   });
   const codes = new Map<string, number>();
   for (const [leader, own] of Map.groupBy(firsts, (each) => each.leader)) {
-    for (const piece of inPieces(own)) {
+    for (const piece of inChunks(own)) {
       for (const each of await fetchFrom(source.client, leader, piece, 1)) codes.set(each.topic, each.errorCode);
     }
   }
@@ -50,8 +50,8 @@ export async function* checkReading({ source, topics }: DryRun) {
   const denied = names.filter((name) => codes.get(name) === errorCode.TOPIC_AUTHORIZATION_FAILED);
   const known: unknown[] = [errorCode.NONE, errorCode.OFFSET_OUT_OF_RANGE, errorCode.TOPIC_AUTHORIZATION_FAILED];
   const untested = names.filter((name) => !known.includes(codes.get(name)));
-  yield* about(denied, 'blocker', "The source's user lacks Read on");
-  yield* about(untested, 'unknown', "Whether the source's user has Read on");
+  yield* findingIfAny(denied, 'blocker', "The source's user lacks Read on");
+  yield* findingIfAny(untested, 'unknown', "Whether the source's user has Read on");
   if (denied.length + untested.length === 0 && names.length > 0) yield finding('ok', 'All topics can be read.');
 }
 
@@ -91,7 +91,11 @@ export async function* checkSize(dryRun: DryRun) {
 }
 
 /** Samples the oldest records of the largest partitions, which are the least likely to be in the page cache. */
-async function* checkTime({ source, options, ownBrokers }: DryRun, largest: readonly Led[], totalBytes: number) {
+async function* checkTime(
+  { source, options, ownBrokers }: DryRun,
+  largest: readonly PartitionWithLeader[],
+  totalBytes: number,
+) {
   const starts = await source.client.admin.offsets(largest.map((each) => ({ ...each, at: 'earliest' as const })));
   const startMs = performance.now();
   let bytes = 0;

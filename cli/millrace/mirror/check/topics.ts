@@ -16,10 +16,18 @@ import { schemasTopic, topicSelection } from '../../../../mirror/sync/selection.
 import { copiedConfigs } from '../../../../mirror/sync/topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from '../../../../mirror/sync/topic-plan.ts';
 import { countText } from '../../../../operations/count-text.ts';
-import { inPieces } from '../../../../operations/in-pieces.ts';
+import { inChunks } from '../../../../operations/in-chunks.ts';
 import { definitionsIn, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
 import { recordsAfterCutover } from '../../../../operations/mirror/cutover-offsets.ts';
-import { about, type CheckFinding, type DryRun, factorOf, finding, type Level, sourceFactorOf } from './findings.ts';
+import {
+  type CheckFinding,
+  type DryRun,
+  factorOf,
+  finding,
+  findingIfAny,
+  type Level,
+  sourceFactorOf,
+} from './findings.ts';
 
 type Remark = readonly [level: Level, text: string];
 
@@ -32,14 +40,14 @@ export async function* checkSelection(dryRun: DryRun): AsyncIterable<CheckFindin
   const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
   yield finding('ok', `${countText(names.length, 'topic')} with ${countText(partitionCount, 'partition')}`, names);
   const isUnused = (pattern: string) => !names.some(topicSelection({ topicsInclude: [pattern], topicsExclude: [] }));
-  yield* about(options.topicsInclude.filter(isUnused), 'warning', 'Patterns that select no topic');
+  yield* findingIfAny(options.topicsInclude.filter(isUnused), 'warning', 'Patterns that select no topic');
   if (topics.some(({ id }) => id === zeroUuid)) {
     yield finding('warning', 'The source has no topic IDs, so a recreated topic is recognized only by its records.');
   } else yield finding('ok', 'The source has topic IDs.');
   const shrinking = namesWhere((topic) => factorOf(topic, dryRun) < sourceFactorOf(topic));
-  yield* about(shrinking, 'warning', 'The replication factor is lower here');
+  yield* findingIfAny(shrinking, 'warning', 'The replication factor is lower here');
   const offline = namesWhere(({ partitions }) => partitions.some(({ leader }) => leader < 0));
-  yield* about(offline, 'warning', 'Partitions have no leader in the source');
+  yield* findingIfAny(offline, 'warning', 'Partitions have no leader in the source');
   yield* checkEach(dryRun, names);
 }
 
@@ -47,7 +55,7 @@ export async function* checkSelection(dryRun: DryRun): AsyncIterable<CheckFindin
 async function* checkEach(dryRun: DryRun, names: readonly string[]): AsyncIterable<CheckFinding> {
   const { own, source, options } = dryRun;
   const found = new Map<string, { level: Level; names: string[] }>();
-  for (const piece of inPieces(names, resourcesPerRequest)) {
+  for (const piece of inChunks(names, resourcesPerRequest)) {
     const [theirs, ours] = [await describe(source.client, piece), await describe(own, piece)];
     const isMirrored = (each: TopicWithConfigs | KafkaError) =>
       'configs' in each && configValue(each.configs, mirrorNameKey);

@@ -30,7 +30,7 @@ export class PartitionOwners {
     this.owners = new Int32Array(this.count).fill(noOwner);
     this.sizes = new Int32Array(task.members.length);
     this.isChanged = new Uint8Array(task.members.length);
-    this.takeOver(new Map(topicIds.map((topicId, topic) => [topicId, topic])));
+    this.loadCurrentAssignment(new Map(topicIds.map((topicId, topic) => [topicId, topic])));
   }
 
   /** How many partitions there are. */
@@ -69,7 +69,7 @@ export class PartitionOwners {
   }
 
   /** Records from other implementations may contain nonexistent or duplicate partitions. The first owner wins. */
-  private takeOver(topicNumbers: ReadonlyMap<string, number>): void {
+  private loadCurrentAssignment(topicNumbers: ReadonlyMap<string, number>): void {
     for (const [member, { subscribed, assignment }] of this.task.members.entries()) {
       for (const [topicId, partitions] of assignment) {
         const topic = subscribed.has(topicId) ? topicNumbers.get(topicId) : undefined;

@@ -47,7 +47,7 @@ export class TopicSubscribers {
   }
 
   /** The member that gets the next partition. */
-  nextMin(): number {
+  nextLeastLoaded(): number {
     if (this.lowNext >= this.lowEnd) {
       this.lowLoad += 1;
       while (this.lowEnd < this.length && this.loadAt(this.lowEnd) === this.lowLoad) this.lowEnd += 1;
@@ -61,7 +61,7 @@ export class TopicSubscribers {
   /**
    * The member that gives the next partition away; -1 for none. `canGive` says whether a member has one of this topic.
    */
-  nextMax(canGive: (member: number) => boolean): number {
+  nextMostLoaded(canGive: (member: number) => boolean): number {
     for (;;) {
       if (this.highNext < this.highStart) this.extendHigh();
       if (this.highNext < 0) return -1;

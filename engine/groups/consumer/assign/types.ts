@@ -11,7 +11,7 @@ export interface AssignedMember {
   readonly assignment: AssignedPartitions;
 }
 
-export interface TopicFacts {
+export interface TopicSummary {
   readonly topicId: string;
   readonly name: string;
   readonly partitions: number;
@@ -20,7 +20,7 @@ export interface TopicFacts {
 /** Plain data, so that another thread can compute the assignment. */
 export interface AssignmentTask {
   readonly members: readonly AssignedMember[];
-  readonly topics: ReadonlyMap<string, TopicFacts>;
+  readonly topics: ReadonlyMap<string, TopicSummary>;
 }
 
 /** Decides which member reads which partitions. Returns the new targets by member id. */

@@ -31,7 +31,7 @@ export function assignHeterogeneous(task: AssignmentTask): Map<string, AssignedP
       if (places.owners[partition] !== noOwner) continue;
       if (!isBegun) order.begin(subscribers);
       isBegun = true;
-      places.give(partition, order.nextMin());
+      places.give(partition, order.nextLeastLoaded());
     }
   }
   balance(topics, places, order);
@@ -101,9 +101,9 @@ function balanceTopic(
   const owners = places.owners.slice(start, end);
   let isChanged = false;
   for (;;) {
-    const giver = order.nextMax((member) => last[member] !== noOwner);
+    const giver = order.nextMostLoaded((member) => last[member] !== noOwner);
     if (giver === -1) break;
-    const taker = order.nextMin();
+    const taker = order.nextLeastLoaded();
     if (order.isBalanced) break;
     const partition = last[giver]!;
     last[giver] = before[partition]!;

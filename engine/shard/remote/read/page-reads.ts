@@ -86,7 +86,7 @@ export class PageReads {
   private readonly byPartition = new WeakMap<Partition, PartitionPages>();
   private readonly slab = new Slab(maxKeptBytes, SharedArrayBuffer);
   private readonly queue = new Fifo<Read>();
-  private roomTimer: Timer | undefined;
+  private memoryTimer: Timer | undefined;
 
   /** `timeoutMs`: how long a read may take until readers get an error. */
   constructor(link: Link, clock: Clock, timeoutMs: () => number) {
@@ -155,39 +155,40 @@ export class PageReads {
   }
 
   private enqueue(read: Read): void {
-    enter(read, 'queued');
-    read.deadline ??= this.clock.schedule(this.timeoutMs(), () => this.overdue(read));
+    transitionTo(read, 'queued');
+    read.deadline ??= this.clock.schedule(this.timeoutMs(), () => this.onTimeout(read));
     this.queue.push(read);
     this.sendQueued();
   }
 
   /** The read continues, but its waiting fetches get an error. */
-  private overdue(read: Read): void {
-    read.deadline = this.clock.schedule(this.timeoutMs(), () => this.overdue(read));
-    this.tell(read, errorCode.KAFKA_STORAGE_ERROR);
+  private onTimeout(read: Read): void {
+    read.deadline = this.clock.schedule(this.timeoutMs(), () => this.onTimeout(read));
+    this.notifyFailure(read, errorCode.KAFKA_STORAGE_ERROR);
   }
 
   private sendQueued(): void {
-    while (this.queue.length > 0 && this.cache.reserve(roomFor(this.queue.first!))) this.send(this.queue.shift()!);
+    while (this.queue.length > 0 && this.cache.reserve(bytesNeededFor(this.queue.first!)))
+      this.send(this.queue.shift()!);
     if (this.queue.length === 0) return;
     // Pages that are never read lose their protection from eviction over time.
-    this.roomTimer ??= this.clock.schedule(pauseMs.refused, () => {
-      this.roomTimer = undefined;
+    this.memoryTimer ??= this.clock.schedule(pauseMs.refused, () => {
+      this.memoryTimer = undefined;
       this.sendQueued();
     });
   }
 
   private send(read: Read): void {
-    enter(read, 'reading');
+    transitionTo(read, 'reading');
     const { partition, offset, maxBytes, readsCommitted } = read;
     let hasReturned = false;
     const ended = (response: ReadPage | ReadRejection): void => {
       // A synchronous response is deferred, so that waiting fetches are not woken within the call that began the read.
       if (!hasReturned) this.clock.schedule(0, () => ended(response));
       else {
-        this.cache.release(roomFor(read));
+        this.cache.release(bytesNeededFor(read));
         if (!this.isCurrent(read)) this.end(read);
-        else if ('error' in response) this.refused(read, response.error);
+        else if ('error' in response) this.onRejected(read, response.error);
         else this.addAborted(read, response);
         this.sendQueued();
       }
@@ -195,7 +196,7 @@ export class PageReads {
     if (this.isCurrent(read)) {
       const bound = boundOf(partition, readsCommitted);
       const aheadBytes = Math.min(2 * read.runBytes, maxAheadBytes);
-      read.into = this.slab.take(roomFor(read));
+      read.into = this.slab.take(bytesNeededFor(read));
       const request = {
         log: requestingLog(partition),
         offset,
@@ -218,13 +219,14 @@ export class PageReads {
   /** Markers that abort records of the page may lie in the local log. */
   private addAborted(read: Read, page: ReadPage): void {
     const { log } = read.partition;
-    if (page.upTo <= read.offset) this.refused(read, 'busy');
+    if (page.upTo <= read.offset) this.onRejected(read, 'busy');
     else if (page.markersFrom < 0) this.storePage(read, page);
     else {
       log.abortedTransactions(page.markersFrom, page.upTo, (error, local) => {
         if (!this.isCurrent(read)) this.end(read);
         // Local retention has deleted markers meanwhile, which the next try finds in the tier.
-        else if (log.localLogStartOffset > page.markersFrom || log !== read.partition.log) this.refused(read, 'busy');
+        else if (log.localLogStartOffset > page.markersFrom || log !== read.partition.log)
+          this.onRejected(read, 'busy');
         else if (error !== null) this.failed(read, read.partition.readFailed(error));
         else this.storePage(read, { ...page, aborted: [...page.aborted, ...local] });
       });
@@ -258,24 +260,24 @@ export class PageReads {
     this.end(read);
   }
 
-  private refused(read: Read, error: ReadRejection['error']): void {
+  private onRejected(read: Read, error: ReadRejection['error']): void {
     if (error === 'failed') this.failed(read, errorCode.KAFKA_STORAGE_ERROR);
     else if (error === 'absent') this.failed(read, errorCode.OFFSET_OUT_OF_RANGE);
     else {
       // Throttling is not a failure, however long it delays the read.
       if (error === 'throttled') this.endDeadline(read);
-      this.tryAgain(read, pauseMs.refused, 0);
+      this.retryAfter(read, pauseMs.refused, 0);
     }
   }
 
   private failed(read: Read, code: number): void {
     this.endDeadline(read);
-    this.tryAgain(read, pauseMs.failed, code);
+    this.retryAfter(read, pauseMs.failed, code);
   }
 
   /** Backs off. The waiting fetches are then woken, and the read is retried if one of them asks for the page again. */
-  private tryAgain(read: Read, afterMs: number, code: number): void {
-    enter(read, 'backoff');
+  private retryAfter(read: Read, afterMs: number, code: number): void {
+    transitionTo(read, 'backoff');
     read.isWanted = false;
     this.freeMemory(read);
     this.clock.schedule(afterMs, () => {
@@ -284,10 +286,10 @@ export class PageReads {
       if (read.isWanted) this.enqueue(read);
       else this.end(read);
     });
-    if (code !== 0) this.tell(read, code);
+    if (code !== 0) this.notifyFailure(read, code);
   }
 
-  private tell(read: Read, code: number): void {
+  private notifyFailure(read: Read, code: number): void {
     read.failure = { code };
     read.partition.waiters.notify();
   }
@@ -303,7 +305,7 @@ export class PageReads {
   }
 
   private end(read: Read): void {
-    enter(read, 'ended');
+    transitionTo(read, 'ended');
     this.freeMemory(read);
     this.endDeadline(read);
     read.of.reads.delete(read);
@@ -311,12 +313,12 @@ export class PageReads {
   }
 }
 
-function enter(read: Read, state: ReadState): void {
+function transitionTo(read: Read, state: ReadState): void {
   assert(successors[read.state].includes(state), 'tiered read: illegal transition');
   read.state = state;
 }
 
-function roomFor({ maxBytes }: Read): number {
+function bytesNeededFor({ maxBytes }: Read): number {
   return Slab.sizeFor(maxBytes + searchBytes);
 }
 

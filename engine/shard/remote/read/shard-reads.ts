@@ -73,7 +73,7 @@ export class ShardReads implements ReplicaTier {
   }
 
   timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void {
-    const end = this.within<number>(ageWaitMs, -1, done);
+    const end = this.withTimeout<number>(ageWaitMs, -1, done);
     this.link.ask(ageService, { log: requestingLog(partition), offset }, (_error, response) =>
       end(response !== undefined && 'timestampMs' in response ? response.timestampMs : -1),
     );
@@ -89,10 +89,14 @@ export class ShardReads implements ReplicaTier {
 
   lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void {
     const limitMs = timeoutMs > 0 ? timeoutMs : this.settings().number('remote.list.offsets.request.timeout.ms');
-    const end = this.within<OffsetOrError>(Math.min(limitMs, 0x7fff_ffff), errorCode.REQUEST_TIMED_OUT, (found) => {
-      lookUp.isOver = true;
-      done(found);
-    });
+    const end = this.withTimeout<OffsetOrError>(
+      Math.min(limitMs, 0x7fff_ffff),
+      errorCode.REQUEST_TIMED_OUT,
+      (found) => {
+        lookUp.isOver = true;
+        done(found);
+      },
+    );
     const lookUp: LookUp = { partition, timestampMs, isOver: false, end };
     this.tryLookUp(lookUp);
   }
@@ -100,7 +104,7 @@ export class ShardReads implements ReplicaTier {
   /**
    * Returns a function that passes its first call on to `done`. If there is none within `limitMs`, `done` gets `late`.
    */
-  private within<T>(limitMs: number, late: T, done: (value: T) => void): (value: T) => void {
+  private withTimeout<T>(limitMs: number, late: T, done: (value: T) => void): (value: T) => void {
     let isOver = false;
     const end = (value: T): void => {
       if (isOver) return;

@@ -10,7 +10,7 @@ import { javaProgram } from '../../../support/apache/java-program.ts';
 import { kcatPath, runKcat } from '../../../support/clients/kcat.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { acl } from '../../../support/samples/acl-text.ts';
-import { type Ending, StartedProgram } from '../../shipped/started-program.ts';
+import { type CleanupScope, StartedProgram } from '../../shipped/started-program.ts';
 import type { Migration } from './sources.ts';
 
 const protocols = ['classic', 'consumer'] as const;
@@ -20,7 +20,7 @@ export class JavaConsumers {
   private readonly program: StartedProgram;
   private count = 0;
 
-  constructor(t: Ending) {
+  constructor(t: CleanupScope) {
     const source = join(import.meta.dirname, '../../../support/apache/java/GroupReaders.java');
     this.program = new StartedProgram(t, 'java', [...javaFlags(), ...javaProgram(source, apacheKafkaClasspath()!)], {});
   }

@@ -7,7 +7,7 @@ import type { TestContext } from 'node:test';
 import { connect } from '../../../../client/client.ts';
 import { startBroker } from '../../../../embed/index.ts';
 import { repositoryRoot } from '../../../../tools/source-files.ts';
-import { MillraceHere } from '../../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { type Member, TestCluster } from '../../../support/nodes/cluster.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
@@ -36,7 +36,7 @@ export async function refusesMirror(t: TestContext, members: readonly Member[], 
   const brokerCount = members.filter(({ roles }) => roles !== 'controller').length;
   await until(async () => (await client.admin.nodes()).length === brokerCount);
   await cluster.informed();
-  const millrace = new MillraceHere(cluster.bootstrap());
+  const millrace = new InProcessCli(cluster.bootstrap());
   assert.match(await millrace.run(`mirror create all --from ${source.address} --topics orders`, 1), reason);
   assert.equal(await client.admin.findTopic('orders'), null);
 }

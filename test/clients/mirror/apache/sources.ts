@@ -10,7 +10,7 @@ import { startApacheKafka } from '../../../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { requireJars } from '../../../support/apache/maven-jars.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../../support/apache/zookeeper-kafka.ts';
-import { MillraceHere } from '../../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../../support/clients/mirrored-logs.ts';
 import { TestCluster } from '../../../support/nodes/cluster.ts';
 import { makeTempDir, removeTempDir, tempDirFor } from '../../../support/nodes/temp-dir.ts';
@@ -89,14 +89,14 @@ export class Migration {
   readonly cluster: Cluster;
   readonly source: Client;
   readonly local: Client;
-  readonly millrace: MillraceHere;
+  readonly millrace: InProcessCli;
 
   private constructor(from: Source, cluster: Cluster, source: Client, local: Client) {
     this.from = from;
     this.cluster = cluster;
     this.source = source;
     this.local = local;
-    this.millrace = new MillraceHere(cluster.address);
+    this.millrace = new InProcessCli(cluster.address);
   }
 
   static async start(t: TestContext, from: Source): Promise<Migration> {

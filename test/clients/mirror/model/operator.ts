@@ -4,7 +4,7 @@ import { tieredAtOnce } from '../../../support/nodes/tiered-topic.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { pick, pickWeighted, SeededRandom } from '../../../support/samples/seeded-random.ts';
 import type { OperatedSite } from '../site.ts';
-import { groups, Ledger } from './ledger.ts';
+import { groups, PartitionModel } from './partition-model.ts';
 
 const stepWeights = {
   write: 14,
@@ -37,7 +37,7 @@ const topicConfigs = [{}, { 'cleanup.policy': 'compact' }, { ...tieredAtOnce, 'r
 export class Operator implements Record<Step, () => Promise<unknown>> {
   readonly history: string[] = [];
   private readonly random: SeededRandom;
-  private readonly ledgers: Ledger[] = [];
+  private readonly partitionModels: PartitionModel[] = [];
   private readonly movedGroups = new Set<string>();
   private source: OperatedSite;
   private destination: OperatedSite;
@@ -62,7 +62,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
       else {
         counts.set(step, (counts.get(step) ?? 0) + 1);
         done++;
-        await Promise.all(this.ledgers.map((each) => each.assertNotRewound(this.destination)));
+        await Promise.all(this.partitionModels.map((each) => each.assertNotRewound(this.destination)));
       }
     }
   }
@@ -74,7 +74,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
 
   /** After a cutover, this simulates a producer that was never migrated. */
   async writeAtSource() {
-    const ledger = pick(this.random, this.ledgers);
+    const ledger = pick(this.random, this.partitionModels);
     await this.append(ledger, this.source, ledger.source);
   }
 
@@ -95,7 +95,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   }
 
   async deleteRecords() {
-    const ledger = this.ledgers[this.random.below(2)];
+    const ledger = this.partitionModels[this.random.below(2)];
     const { topic, partition, source, startOffset } = ledger;
     if (this.state !== 'MIRRORING' || ledger.own !== null || source.length === startOffset) return false;
     await until(async () => (await this.destination.offset(topic, 'latest', partition)) === source.length);
@@ -104,7 +104,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   }
 
   async addTopic() {
-    if (this.state !== 'MIRRORING' || this.ledgers.length === 2 * topicConfigs.length) return false;
+    if (this.state !== 'MIRRORING' || this.partitionModels.length === 2 * topicConfigs.length) return false;
     return this.destination.untilPrints(
       'mirror status m --format json',
       new RegExp(`"${await this.createTopic()}",\\s+"state": "MIRRORING"`),
@@ -113,7 +113,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   }
 
   async moveConsumer() {
-    const [group, mirrored] = [pick(this.random, groups), this.ledgers.filter(({ own }) => own === null)];
+    const [group, mirrored] = [pick(this.random, groups), this.partitionModels.filter(({ own }) => own === null)];
     if (this.state !== 'MIRRORING' || this.movedGroups.has(group) || mirrored.length === 0) return false;
     await this.source.commit(group, mirrored[0].topic, mirrored[0].source.length);
     await this.command(`verify m --groups ${group} --no-records --topics ${topicsOf(mirrored)} --timeout 100s`);
@@ -151,7 +151,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
       isFailed ? /the source has newer records/ : new RegExp(`: ${this.state}`),
       Number(isFailed),
     );
-    for (const { topic, partition } of this.ledgers.filter(({ own }) => own === null)) {
+    for (const { topic, partition } of this.partitionModels.filter(({ own }) => own === null)) {
       await assert.rejects(this.destination.write(topic, ['refused'], partition), /read-only/);
     }
   }
@@ -180,10 +180,10 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
 
   async promote() {
     if (this.state === 'STOPPED') return false;
-    const stale = new Set(this.ledgers.filter(({ isStale }) => isStale).map(({ topic }) => topic));
+    const stale = new Set(this.partitionModels.filter(({ isStale }) => isStale).map(({ topic }) => topic));
     if (stale.size > 0) await this.command('promote m --quiet-period 0s --timeout 100s', true);
     await this.promoteThese(
-      this.ledgers.filter(({ topic }) => !stale.has(topic)),
+      this.partitionModels.filter(({ topic }) => !stale.has(topic)),
       stale.size > 0 ? `--waive-topics ${[...stale]}` : '',
     );
     if (this.state === 'MIRRORING') this.state = 'STOPPED';
@@ -201,7 +201,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
     const lost = this.source.cluster.nodes.length === 1 ? this.source.cluster.nodes[0] : undefined;
     await lost?.kill();
     await this.failOverThese(
-      this.ledgers.filter(({ own }) => own === null),
+      this.partitionModels.filter(({ own }) => own === null),
       '',
     );
     return lost?.start();
@@ -216,19 +216,19 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   async startAgain() {
     if (this.state !== 'STOPPED') return false;
     await this.command('delete m');
-    return this.rejoin(this.ledgers, () => this.create('--reverse'));
+    return this.rejoin(this.partitionModels, () => this.create('--reverse'));
   }
 
   async reverse() {
     if (this.state !== 'STOPPED') return false;
     await this.command('delete m');
     [this.source, this.destination] = [this.destination, this.source];
-    for (const ledger of this.ledgers) [ledger.source, ledger.own] = [ledger.own!, ledger.source];
-    return this.rejoin(this.ledgers, () => this.create('--reverse'));
+    for (const ledger of this.partitionModels) [ledger.source, ledger.own] = [ledger.own!, ledger.source];
+    return this.rejoin(this.partitionModels, () => this.create('--reverse'));
   }
 
   private get isStale(): boolean {
-    return this.ledgers.some(({ isStale }) => isStale);
+    return this.partitionModels.some(({ isStale }) => isStale);
   }
 
   private command(words: string, fails = false): Promise<string> {
@@ -244,20 +244,20 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   }
 
   private async createTopic(): Promise<string> {
-    const index = this.ledgers.length / 2;
+    const index = this.partitionModels.length / 2;
     await this.source.cluster.createTopics({
       [`t${index}`]: { partitions: 2, configs: topicConfigs[index] as Record<string, string> },
     });
-    this.ledgers.push(new Ledger(`t${index}`, 0), new Ledger(`t${index}`, 1));
+    this.partitionModels.push(new PartitionModel(`t${index}`, 0), new PartitionModel(`t${index}`, 1));
     return `t${index}`;
   }
 
-  private someTopic(): Ledger[] {
-    const { topic } = pick(this.random, this.ledgers);
-    return this.ledgers.filter((each) => each.topic === topic);
+  private someTopic(): PartitionModel[] {
+    const { topic } = pick(this.random, this.partitionModels);
+    return this.partitionModels.filter((each) => each.topic === topic);
   }
 
-  private async append({ topic, partition }: Ledger, site: OperatedSite, log: string[]): Promise<void> {
+  private async append({ topic, partition }: PartitionModel, site: OperatedSite, log: string[]): Promise<void> {
     const values = Array.from({ length: 1 + this.random.below(4) }, () => `v${this.valueCount++}`);
     await site.write(topic, values, partition);
     log.push(...values);
@@ -272,7 +272,7 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
     );
   }
 
-  private async promoteThese(ledgers: readonly Ledger[], flags: string): Promise<void> {
+  private async promoteThese(ledgers: readonly PartitionModel[], flags: string): Promise<void> {
     // The mirror lags when the promotion begins.
     for (const ledger of ledgers) if (ledger.own === null) await this.append(ledger, this.source, ledger.source);
     await this.command(`promote m --quiet-period 0s --timeout 100s ${flags}`, this.state === 'PAUSED');
@@ -282,14 +282,14 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
     }
   }
 
-  private async failOverThese(ledgers: readonly Ledger[], flags: string): Promise<void> {
+  private async failOverThese(ledgers: readonly PartitionModel[], flags: string): Promise<void> {
     await this.command(`failover m --yes ${flags}`);
     for (const ledger of ledgers)
       ledger.own = ledger.source.slice(0, await ledger.read(this.destination, ledger.source));
   }
 
   /** Exactly the records that only the destination has are truncated. */
-  private async rejoin(ledgers: readonly Ledger[], start: () => Promise<unknown>): Promise<void> {
+  private async rejoin(ledgers: readonly PartitionModel[], start: () => Promise<unknown>): Promise<void> {
     const diverged = ledgers.filter((each) => each.own!.length > each.commonCount);
     const expected = diverged.map(({ topic, partition, commonCount }) => ({
       topic,
@@ -316,6 +316,6 @@ export class Operator implements Record<Step, () => Promise<unknown>> {
   }
 }
 
-function topicsOf(ledgers: readonly Ledger[]): string {
+function topicsOf(ledgers: readonly PartitionModel[]): string {
   return [...new Set(ledgers.map(({ topic }) => topic))].join();
 }

@@ -94,14 +94,14 @@ export class Model {
     for (const [name, { incarnation }] of state) {
       const isSaved = [before, after].some((backup) => backup?.state.get(name)?.incarnation === incarnation);
       if (!isSaved || topics.has(name) || (wanted ?? name) !== name) continue;
-      assert.ok(new Announced(differences, name).has('left-out'), `${name} is missing`);
+      assert.ok(new ReportedDifferences(differences, name).has('left-out'), `${name} is missing`);
       assert.ok(
         state.get(name)!.logs.every(({ records }) => records.length === 0),
         `${name} had records`,
       );
     }
     for (const [name, topic] of topics) {
-      const announced = new Announced(differences, name);
+      const announced = new ReportedDifferences(differences, name);
       if (announced.flags('other-topic')) continue;
       if (topic.timeMs !== atMs) {
         assert.ok(announced.has('earlier-state'), `${name} is of another time`);
@@ -136,7 +136,13 @@ export class Model {
     }
   }
 
-  private checkBetween(name: string, topic: TopicState, then: TopicState, later: TopicState, announced: Announced) {
+  private checkBetween(
+    name: string,
+    topic: TopicState,
+    then: TopicState,
+    later: TopicState,
+    announced: ReportedDifferences,
+  ) {
     if (!isDeepStrictEqual(topic.configs, then.configs)) assert.ok(announced.has('configuration'));
     if (topic.logs.length !== then.logs.length)
       assert.ok(announced.has('partitions') || announced.has('configuration'));
@@ -190,7 +196,7 @@ function tableOf(records: readonly ModelRecord[]): Map<string, string | null> {
 }
 
 /** The differences that the plan reported for one topic. */
-class Announced {
+class ReportedDifferences {
   private readonly all: readonly RestoreDifference[];
   private readonly own: readonly RestoreDifference[];
 
@@ -201,11 +207,11 @@ class Announced {
 
   /** With `isNamed`, differences that apply to all topics do not count. */
   has(kind: DifferenceKind, partition?: number, isNamed = false): boolean {
-    return this.about(kind, partition).some(({ topic }) => !isNamed || topic !== null);
+    return this.ofKind(kind, partition).some(({ topic }) => !isNamed || topic !== null);
   }
 
   flags(kind: DifferenceKind, partition?: number): boolean {
-    return this.about(kind, partition).some(({ needsFlag }) => needsFlag);
+    return this.ofKind(kind, partition).some(({ needsFlag }) => needsFlag);
   }
 
   flagsAny(kind: DifferenceKind): boolean {
@@ -213,10 +219,10 @@ class Announced {
   }
 
   hasGroup(group: string): boolean {
-    return this.about('offsets').some(({ groups }) => groups?.includes(group) ?? true);
+    return this.ofKind('offsets').some(({ groups }) => groups?.includes(group) ?? true);
   }
 
-  private about(kind: DifferenceKind, partition?: number): RestoreDifference[] {
+  private ofKind(kind: DifferenceKind, partition?: number): RestoreDifference[] {
     const isThere = ({ partitions }: RestoreDifference) =>
       partition === undefined || (partitions?.includes(partition) ?? true);
     return this.own.filter((each) => each.kind === kind && isThere(each));

@@ -6,7 +6,7 @@ import { configSource, describeConfigs, resourceType } from '../../../../client/
 import { groupOffsets } from '../../../../client/groups.ts';
 import { readStored } from '../../../../client/read-stored.ts';
 import { withRetries } from '../../../../client/with-retries.ts';
-import { MillraceHere } from '../../../support/clients/millrace-here.ts';
+import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { TestCluster } from '../../../support/nodes/cluster.ts';
 import { startMillrace } from '../../../support/nodes/millrace.ts';
 import { until } from '../../../support/nodes/until.ts';
@@ -36,13 +36,13 @@ export const jsonIn = (printed: string) =>
 
 export class Site {
   readonly client: Client;
-  readonly millrace: MillraceHere;
-  private readonly ends: (() => Promise<void>)[];
+  readonly millrace: InProcessCli;
+  private readonly cleanups: (() => Promise<void>)[];
 
   private constructor(client: Client, bootstrap: string, ends: (() => Promise<void>)[]) {
     this.client = client;
-    this.millrace = new MillraceHere(bootstrap);
-    this.ends = ends;
+    this.millrace = new InProcessCli(bootstrap);
+    this.cleanups = ends;
   }
 
   /** All sites with `hasFixedId` have the same cluster id. */
@@ -121,6 +121,6 @@ export class Site {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.client.close();
-    for (const end of this.ends) await end();
+    for (const end of this.cleanups) await end();
   }
 }

@@ -16,7 +16,7 @@ const topicId = 'AAAAAAAAAAAAAAAAAAAABw';
 const withRetries = { maxWaitMs: waitTimeoutMs };
 
 /** Two nodes, and the topic `jobs`. Node 0 is the coordinator. */
-class Stage {
+class Fixture {
   nodes: ScriptedBroker[] = [];
   /** By partition. */
   leaders: number[] = [];
@@ -65,7 +65,7 @@ class Stage {
 
 /** The client learns `leaders` when it connects, and later changes only after an error and a backoff. */
 async function start(t: TestContext, settings: Partial<ShareConsumerSettings> = {}, leaders = [0]) {
-  const stage = new Stage();
+  const stage = new Fixture();
   stage.leaders = leaders;
   for (const node of [0, 1]) stage.nodes.push(await ScriptedBroker.listen((request) => stage.respond(node, request)));
   const client = await connect({ bootstrap: stage.nodes[0]!.bootstrap, retryBackoffMs: 1 });

@@ -43,7 +43,7 @@ test('a hung handler of a suspected poison record is reported once, and then los
   await nextTurn();
   const states = [2, 11, 12].map((lockCount) => {
     const nowMs = performance.now() + lockCount * lockMs;
-    running.keepLocks(nowMs);
+    running.renewLocks(nowMs);
     return `${running.isExclusive(nowMs)} ${running.isDrained(nowMs)} ${slow.mock.callCount()}`;
   });
   assert.deepEqual(states, ['true false 0', 'false true 1', 'false true 1']);

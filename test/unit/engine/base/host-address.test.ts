@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBytes, addressText, isLoopback, plainAddress } from '#engine/base/host-address.ts';
+import { addressBytes, addressText, isLoopback, normalizeAddress } from '#engine/base/host-address.ts';
 
 test('addresses convert to the same bytes as in java.net.InetAddress', () => {
   const bytes = (host: string): string | null => {
@@ -55,7 +55,7 @@ test('addresses are formatted as in Apache Kafka', () => {
     ['a.host.name', 'a.host.name'],
   ] as const;
   for (const [address, plain] of written) {
-    assert.equal(plainAddress(address), plain);
-    assert.equal(plainAddress(plain), plain);
+    assert.equal(normalizeAddress(address), plain);
+    assert.equal(normalizeAddress(plain), plain);
   }
 });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { FreshMap } from '#engine/base/fresh-map.ts';
-import { type Listed, Roster } from '#engine/base/roster.ts';
+import { Roster, type RosterMember } from '#engine/base/roster.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 
-class Member implements Listed {
+class Member implements RosterMember {
   place = -1;
   readonly name: number;
 

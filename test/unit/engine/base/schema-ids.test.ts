@@ -41,7 +41,7 @@ test('a new writer starts empty, and readers see that it is still loading', () =
   const reader = new SchemaIds(memory);
   const first = new SchemaIds(memory);
   first.add('a-value', 1);
-  first.finishReading();
+  first.markLoaded();
   assert.deepEqual([reader.isRead, reader.has('a-value', 1)], [true, true]);
   const { changes } = reader;
   new SchemaIds(memory).clear();

@@ -74,7 +74,7 @@ function frame(key: number, version: number, body: Uint8Array = new Uint8Array(0
 }
 
 /** A handler that holds its requests until the test responds. */
-function keeper(api: ApiRow, overlaps: boolean) {
+function recordingHandler(api: ApiRow, overlaps: boolean) {
   const started: Request[] = [];
   const handler: ApiHandler = {
     api,
@@ -115,8 +115,8 @@ function decodedRow(api: ApiRow, handle: Handle<object, object, null>, responses
 }
 
 test('overlapping requests start together, while any other request waits for earlier ones and blocks later ones', () => {
-  const produces = keeper(produce, true);
-  const others = keeper(metadata, false);
+  const produces = recordingHandler(produce, true);
+  const others = recordingHandler(metadata, false);
   const { connection } = setUp(produces.handler, others.handler);
   connection.send(frame(0, 3), frame(0, 3), frame(3, 1), frame(0, 3));
   assert.deepEqual([produces.started.length, others.started.length], [2, 0]);
@@ -132,8 +132,8 @@ test('overlapping requests start together, while any other request waits for ear
 });
 
 test('requests overlap only with requests of the same API', () => {
-  const produces = keeper(produce, true);
-  const commits = keeper(offsetCommit, true);
+  const produces = recordingHandler(produce, true);
+  const commits = recordingHandler(offsetCommit, true);
   const { connection } = setUp(produces.handler, commits.handler);
   connection.send(frame(0, 3), frame(8, 2), frame(8, 2), frame(0, 3));
   assert.deepEqual([produces.started.length, commits.started.length], [1, 0]);
@@ -146,7 +146,7 @@ test('requests overlap only with requests of the same API', () => {
 });
 
 test('the handler receives the version, correlation ID, client ID and body', () => {
-  const kept = keeper(metadata, false);
+  const kept = recordingHandler(metadata, false);
   const { connection } = setUp(kept.handler);
   connection.send(frame(3, 9, Buffer.from([1, 2, 3]), 2));
   const [request] = kept.started;
@@ -163,7 +163,7 @@ test('an unknown API or version closes the connection with a reason', () => {
     [frame(3, -1), /invalid version -1 of Metadata/],
   ];
   for (const [bytes, reason] of cases) {
-    const kept = keeper(metadata, false);
+    const kept = recordingHandler(metadata, false);
     const { connection } = setUp(kept.handler);
     const [exchange] = connection.send(bytes);
     assert.match(exchange!.abortReason!, reason);
@@ -172,7 +172,7 @@ test('an unknown API or version closes the connection with a reason', () => {
 });
 
 test('an ApiVersions request that is too new still gets a response, whatever its header', () => {
-  const kept = keeper(apiVersions, false);
+  const kept = recordingHandler(apiVersions, false);
   const { connection, tooNew } = setUp(kept.handler);
   const bytes = Buffer.from([0, 18, 0x7f, 0xff, 0, 0, 0, 7]);
   const [exchange] = connection.send(bytes);
@@ -184,7 +184,7 @@ test('an ApiVersions request that is too new still gets a response, whatever its
 test('truncated headers are malformed, at every byte', () => {
   const whole = frame(3, 9, new Uint8Array(0), 2);
   for (let length = 0; length < whole.length; length++) {
-    const { connection, logger } = setUp(keeper(metadata, false).handler);
+    const { connection, logger } = setUp(recordingHandler(metadata, false).handler);
     const [exchange] = connection.send(whole.subarray(0, length));
     assert.match(exchange!.abortReason!, /malformed/, `${length} bytes`);
     assert.equal(logger.lines.length, 0);
@@ -281,7 +281,7 @@ test('CVE-2022-34917: before it has authenticated, a client may send only authen
     [36, true],
   ];
   for (const [key, isServed] of expected) {
-    const kept = keeper(apiRow(key)!, false);
+    const kept = recordingHandler(apiRow(key)!, false);
     const { connection } = setUp(kept.handler);
     connection.peer.isAuthenticated = false;
     const [exchange] = connection.send(frame(key, 1));

@@ -109,9 +109,9 @@ test('cached partitions stay within the memory limit, even with long topic names
     assert.ok(first !== undefined);
     assert.equal(tryCreate(sessions, false, 1, topic, count), undefined);
     create(sessions, 1);
-    assert.equal(sessions.isOverfull, false);
+    assert.equal(sessions.isOverCapacity, false);
     for (let index = 0; index < 5; index++) add(first, 'b', index);
-    assert.equal(sessions.isOverfull, true);
+    assert.equal(sessions.isOverCapacity, true);
     // A stale session is evicted even if there are free slots.
     assert.ok(tryCreate(sessions, false, evictionMs + 1, topic, count) !== undefined);
     assert.equal(sessions.get(first.id), undefined);

@@ -13,7 +13,7 @@ import { s3Options } from '../../../../engine/buckets/s3/s3-settings.ts';
 import { BucketSettings } from '../../../../engine/buckets/store-settings.ts';
 import { noCloudCredentials } from '../../../support/nodes/no-cloud-credentials.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../../../support/samples/aiven-keys.ts';
 import { writeKeyPair } from '../../../support/samples/tiered-segments.ts';
 
@@ -106,7 +106,7 @@ test('credentials files may have CRLF and a BOM, and are reloaded periodically',
 });
 
 test('an untrusted server certificate is rejected unless verification is disabled', async (t) => {
-  const pem = readFileSync(new TrialCertificates().keyStore('s3', ['127.0.0.1']));
+  const pem = readFileSync(new TestCertificates().keyStore('s3', ['127.0.0.1']));
   const server = createTlsServer({ key: pem, cert: pem }, (_, reply) => reply.end('bytes'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());

@@ -11,17 +11,17 @@ const topic = { name: 'orders', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1 };
 const mib = 1024 * 1024;
 
 /** ApiVersions with `bytes` trailing bytes, which are ignored. */
-function hello(bytes = 0): Buffer {
+function apiVersionsFrame(bytes = 0): Buffer {
   return requestFrame(apiVersionsKey, 0, 1, new Uint8Array(bytes));
 }
 
 test('a burst of a thousand requests is spread over many turns, in which other clients are served too', async () => {
   const group = new ShardGroup(1, [topic]);
   const [many, other] = [group.connect(0), group.connect(0)];
-  other.send(hello());
+  other.send(apiVersionsFrame());
   await group.settle();
   assert.equal(other.respondsTo().length, 1);
-  many.send(Buffer.concat(Array.from({ length: 1000 }, () => hello())));
+  many.send(Buffer.concat(Array.from({ length: 1000 }, () => apiVersionsFrame())));
   let max = 0;
   let count = 0;
   for (let isMore = true; isMore; ) {
@@ -38,7 +38,7 @@ test('a peer that reads its responses slowly is not idle, and one that stops is'
   const group = new ShardGroup(1, [topic]);
   const client = group.connect(0);
   client.holdsWrites = true;
-  client.send(Buffer.concat(Array.from({ length: 5 }, () => hello())));
+  client.send(Buffer.concat(Array.from({ length: 5 }, () => apiVersionsFrame())));
   await group.settle();
   assert.equal(client.heldWrites, 5);
   const pass = (minutes: number): void => {
@@ -64,7 +64,7 @@ test('an idle connection holds no memory, even if its last request was delayed',
   group.connect(0, client);
   const held = (): number => group.shards[0]!.stats().arena.heldCounts;
   const before = held();
-  client.send(Buffer.concat([hello(), hello(30_000)]));
+  client.send(Buffer.concat([apiVersionsFrame(), apiVersionsFrame(30_000)]));
   assert.ok(held() > before, 'the second waits for the first');
   await group.settle();
   assert.equal(client.respondsTo().length, 2);
@@ -81,8 +81,8 @@ test('a client that stalls in the middle of a large request blocks others from t
     return client;
   };
   const [stuck, other] = [connect(), connect()];
-  stuck.send(hello(90 * mib).subarray(0, mib));
-  const request = hello(mib);
+  stuck.send(apiVersionsFrame(90 * mib).subarray(0, mib));
+  const request = apiVersionsFrame(mib);
   let sent = other.sendWhileRead(request, 100_000);
   assert.ok(sent < request.length, 'there is no room for it');
   for (let second = 0; second < 60 && sent < request.length; second++) {
@@ -103,14 +103,14 @@ test('a connection over the limit is not read until another shard has room', asy
   const first = group.connect(0);
   const [second, third, gone] = [0, 1, 1].map((shard) => group.connect(shard, native()));
   assert.deepEqual([one.stats().waitingConnections, two.stats().waitingConnections], [1, 2]);
-  assert.equal(second!.sendWhileRead(hello(), 1), 0);
+  assert.equal(second!.sendWhileRead(apiVersionsFrame(), 1), 0);
   gone!.close();
   first.close();
   group.clock.advance(1000);
   const waiting = [second!, third!].filter(({ isPaused }) => isPaused);
   assert.equal(waiting.length, 1, 'there was room for one');
   const served = waiting[0] === second ? third! : second!;
-  served.send(hello());
+  served.send(apiVersionsFrame());
   await group.settle();
   assert.equal(served.respondsTo().length, 1);
   // Time spent waiting does not count as idle time.
@@ -128,7 +128,7 @@ test('lowering max.connections closes the longest-idle connections', async () =>
   const clients = Array.from({ length: 4 }, () => group.connect(0, native()));
   for (const index of [2, 0, 3, 1]) {
     group.clock.advance(1000);
-    clients[index]!.send(hello());
+    clients[index]!.send(apiVersionsFrame());
     await group.settle();
   }
   shard.tick();

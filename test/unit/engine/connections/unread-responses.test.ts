@@ -15,7 +15,7 @@ const clients = 20;
 const mib = 1 << 20;
 
 /** A client that never reads. Its responses are retained without being copied. */
-class DeafClient extends FakeClient {
+class NonReadingClient extends FakeClient {
   override holdsWrites = true;
 
   override write(bytes: Uint8Array, done?: (failed: boolean) => void): void {
@@ -24,7 +24,7 @@ class DeafClient extends FakeClient {
 }
 
 /** A 3 KB request with a 1 MB response. */
-function describeMuch(): Uint8Array {
+function largeDescribeRequest(): Uint8Array {
   const resource = { resourceType: 2, resourceName: topic.name, configurationKeys: null };
   const resources = Array.from({ length: 200 }, () => resource);
   const writer = new Writer();
@@ -47,10 +47,10 @@ test('unread responses use bounded memory, records keep flowing, and the offendi
   });
   bounds.unreadResponseBytes = 8 * mib;
   const group = new ShardGroup(1, [topic]);
-  const request = describeMuch();
+  const request = largeDescribeRequest();
   const deaf: FakeClient[] = [];
   for (let index = 0; index < clients; index++) {
-    const client = group.connect(0, new DeafClient());
+    const client = group.connect(0, new NonReadingClient());
     client.send(request);
     // The response is built in parts, one per turn.
     do await group.settle();

@@ -5,7 +5,7 @@ import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
 import { DecisionFixture, directory1 } from '../../../support/worlds/controller-fixture.ts';
 
 type Config = readonly [string, string | null];
-interface Wanted {
+interface TopicSpec {
   readonly name: string;
   readonly partitions?: number;
   readonly factor?: number;
@@ -13,7 +13,7 @@ interface Wanted {
   readonly configs?: readonly Config[];
 }
 
-function request(topics: readonly Wanted[], validateOnly = false): object {
+function request(topics: readonly TopicSpec[], validateOnly = false): object {
   return {
     topics: topics.map(({ name, partitions = 1, factor = 1, assignments = [], configs = [] }) => ({
       name,
@@ -27,14 +27,14 @@ function request(topics: readonly Wanted[], validateOnly = false): object {
   };
 }
 
-const manual = (...assignments: (readonly [number, readonly number[]])[]): Partial<Wanted> => ({
+const manual = (...assignments: (readonly [number, readonly number[]])[]): Partial<TopicSpec> => ({
   partitions: -1,
   factor: -1,
   assignments,
 });
 
 /** Observed on Apache Kafka 4.3.1 with a single broker, ID 1. */
-const errors: readonly (readonly [Wanted, number, string])[] = [
+const errors: readonly (readonly [TopicSpec, number, string])[] = [
   [{ name: '' }, 17, 'Topic name is invalid: the empty string is not allowed'],
   [{ name: '.' }, 17, "Topic name is invalid: '.' is not allowed"],
   [{ name: '..' }, 17, "Topic name is invalid: '..' is not allowed"],

@@ -14,8 +14,8 @@ const apache = 2;
 function mixedCluster() {
   const fixture = new DecisionFixture();
   fixture.apply([brokerRecord(apache, false, 8), brokerRecord(3, false, 9)]);
-  fixture.sessions.noteSoftware(apache, 'apache-kafka-java');
-  fixture.sessions.noteSoftware(3, 'millrace');
+  fixture.sessions.recordSoftware(apache, 'apache-kafka-java');
+  fixture.sessions.recordSoftware(3, 'millrace');
   const create = (topic: object) =>
     fixture.run(createTopics, 7, { topics: [topic], validateOnly: false }).response.topics![0]!.errorMessage ?? '';
   const configure = (resourceName: string, values: Record<string, string>) => {

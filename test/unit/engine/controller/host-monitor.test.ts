@@ -9,7 +9,7 @@ import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 /** A fake connection whose probes are acknowledged every second until `cutMs`. */
-class Line implements ProbeConnection {
+class FakeProbeConnection implements ProbeConnection {
   readonly events: ProbeConnectionEvents;
   isClosed = false;
   probes = 0;
@@ -44,16 +44,16 @@ class Line implements ProbeConnection {
 }
 
 /** Node 1 monitors broker 2, over a probe connection that has just been opened. */
-function watching(securityProtocol = 0) {
+function startMonitor(securityProtocol = 0) {
   const clock = new SteppedClock();
-  const lines: Line[] = [];
+  const lines: FakeProbeConnection[] = [];
   const told: (readonly number[])[] = [];
   const watch = new HostMonitor({
     nodeId: 1,
     clock,
     logger: new MemoryLogger(),
     silenceMs: 1600,
-    openLine: (_, events) => lines[lines.push(new Line(clock, events)) - 1],
+    openLine: (_, events) => lines[lines.push(new FakeProbeConnection(clock, events)) - 1],
     endpointOf: () => ({ name: 'A', host: 'broker', port: 1, securityProtocol }),
     changed: (ids) => told.push(ids),
   });
@@ -70,13 +70,13 @@ function watching(securityProtocol = 0) {
 }
 
 test("a reachable host needs one connection, and only the kernel's probes", () => {
-  const { clock, lines, line, told } = watching();
+  const { clock, lines, line, told } = startMonitor();
   clock.advance(60_000);
   assert.deepEqual([lines.length, line.probes, told], [1, 0, []]);
 });
 
 test('a host is unreachable after the timeout, and reachable again as soon as it responds', () => {
-  const { clock, line, told, watch, cutAfter } = watching();
+  const { clock, line, told, watch, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.advance(1599);
   assert.deepEqual(told, []);
@@ -89,14 +89,14 @@ test('a host is unreachable after the timeout, and reachable again as soon as it
 });
 
 test('a connection without any acknowledged probe is no evidence of failure', () => {
-  const { clock, told, cutAfter } = watching();
+  const { clock, told, cutAfter } = startMonitor();
   cutAfter(0);
   clock.advance(60_000);
   assert.deepEqual(told, []);
 });
 
 test('a node that was paused sends probes before it reports a host as unreachable', () => {
-  const { clock, told, cutAfter } = watching();
+  const { clock, told, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.stall(10_000);
   clock.advance(499);
@@ -106,7 +106,7 @@ test('a node that was paused sends probes before it reports a host as unreachabl
 });
 
 test('a new probe connection replaces one that a firewall has dropped', () => {
-  const { clock, lines, line, told, cutAfter } = watching();
+  const { clock, lines, line, told, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.advance(1400);
   lines[1].open();
@@ -115,7 +115,7 @@ test('a new probe connection replaces one that a firewall has dropped', () => {
 });
 
 test('a closed probe connection does not count as silence, and is reopened with backoff', () => {
-  const { clock, lines, told } = watching();
+  const { clock, lines, told } = startMonitor();
   for (let second = 0; second < 100; second++) {
     const last = lines.at(-1)!;
     if (!last.isClosed) last.events.closed();
@@ -126,7 +126,7 @@ test('a closed probe connection does not count as silence, and is reopened with 
 });
 
 test('a probe connection to a TLS listener is replaced before the handshake timeout', () => {
-  const { clock, lines, line } = watching(1);
+  const { clock, lines, line } = startMonitor(1);
   clock.advance(handshakeLimits.ms - 1000);
   assert.equal(line.isClosed, false);
   lines[1].open();
@@ -134,7 +134,7 @@ test('a probe connection to a TLS listener is replaced before the handshake time
 });
 
 test('a fenced broker is not monitored, and a new registration gets a new probe connection', () => {
-  const { clock, lines, told, update, cutAfter } = watching();
+  const { clock, lines, told, update, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.advance(1600);
   update(7, true);
@@ -148,7 +148,7 @@ test('a fenced broker is not monitored, and a new registration gets a new probe 
 });
 
 test('only a controller that has registered the feature gets reports', () => {
-  const { clock, watch, cutAfter } = watching();
+  const { clock, watch, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.advance(1600);
   const toldTo = (features: ControllerState['features']) => watch.reportableTo({ features } as ControllerState).length;

@@ -13,7 +13,7 @@ import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
 const twoInsync = { 'min.insync.replicas': '2' };
 
 /** Advances time while only the given brokers send heartbeats. */
-function pass(cluster: FakeBrokers, ms: number, ...alive: readonly number[]): void {
+function advanceTime(cluster: FakeBrokers, ms: number, ...alive: readonly number[]): void {
   for (let left = ms; left > 0; left -= 1000) {
     cluster.clock.advance(Math.min(left, 1000));
     for (const id of alive) cluster.heartbeat(id);
@@ -25,13 +25,13 @@ describe('a controller with many brokers', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12, 13]], twoInsync);
-    pass(cluster, 2000, 12, 13);
-    pass(cluster, 2000, 13);
-    pass(cluster, 6000, 13);
+    advanceTime(cluster, 2000, 12, 13);
+    advanceTime(cluster, 2000, 13);
+    advanceTime(cluster, 6000, 13);
     assert.equal(cluster.line('t'), '12 isr 12,13 elr  last ');
-    pass(cluster, 3000, 13);
+    advanceTime(cluster, 3000, 13);
     assert.equal(cluster.line('t'), '13 isr 13 elr 12 last ');
-    pass(cluster, 10_000);
+    advanceTime(cluster, 10_000);
     assert.equal(cluster.line('t'), '-1 isr  elr 12,13 last 13');
     cluster.heartbeat(12);
     assert.equal(cluster.line('t'), '12 isr 12 elr 13 last ');
@@ -51,7 +51,7 @@ describe('a controller with many brokers', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
-    pass(cluster, 1000, 11, 12);
+    advanceTime(cluster, 1000, 11, 12);
     const offset = cluster.log.endOffset();
     for (let i = 0; i < 3; i++) {
       cluster.clock.stall(20_000);
@@ -61,7 +61,7 @@ describe('a controller with many brokers', () => {
       cluster.clock.advance(1000);
     }
     assert.equal(cluster.log.endOffset(), offset);
-    pass(cluster, 9000, 11);
+    advanceTime(cluster, 9000, 11);
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
@@ -74,7 +74,7 @@ describe('a controller with many brokers', () => {
     const alter = { resources: [{ resourceType: 2, resourceName: 't', configs }], validateOnly: false };
     for (let i = 0; i < controllerLimits.waitingRequests; i++) assert.equal(cluster.send(44, 1, alter), null);
     assert.notEqual(cluster.send(44, 1, alter), null);
-    pass(cluster, 12_000, 11);
+    advanceTime(cluster, 12_000, 11);
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
@@ -99,7 +99,7 @@ describe('a controller with many brokers', () => {
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
     // This gives the controller time to reach the broker's port.
-    pass(cluster, 100, 11, 12);
+    advanceTime(cluster, 100, 11, 12);
     cluster.drop(11, true);
     cluster.clock.advance(200);
     assert.equal(cluster.line('t'), '12 isr 12 elr  last ');
@@ -114,7 +114,7 @@ describe('a controller with many brokers', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
-    pass(cluster, 100, 11, 12);
+    advanceTime(cluster, 100, 11, 12);
     cluster.drop(11, false);
     cluster.clock.advance(5000);
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
@@ -149,7 +149,7 @@ describe('a controller with many brokers', () => {
     for (const id of [11, 12]) cluster.refusing.add(id);
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
-    pass(cluster, 5000, 11, 12);
+    advanceTime(cluster, 5000, 11, 12);
     cluster.drop(11, false);
     cluster.clock.advance(1000);
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
@@ -162,7 +162,7 @@ describe('a controller with many brokers', () => {
   it('must reach a broker again after it re-registers: its ports may not be open yet', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
-    pass(cluster, 1000, 11, 12);
+    advanceTime(cluster, 1000, 11, 12);
     cluster.heartbeat(11, { shutDown: true });
     cluster.refusing.add(11);
     assert.equal(cluster.register(11, 1, true), 0);
@@ -172,7 +172,7 @@ describe('a controller with many brokers', () => {
     cluster.clock.advance(1000);
     assert.equal(cluster.image.written.broker(11)?.fenced, false);
     cluster.refusing.delete(11);
-    pass(cluster, 1000, 11, 12);
+    advanceTime(cluster, 1000, 11, 12);
     cluster.drop(11, true);
     cluster.clock.advance(200);
     assert.equal(cluster.image.written.broker(11)?.fenced, true);
@@ -247,13 +247,13 @@ describe('a controller with many brokers', () => {
     cluster.heartbeat(11, { fence: true });
     cluster.heartbeat(11);
     assert.equal(cluster.alterIsr('t', 0, [12, 11]), 0);
-    pass(cluster, 200_000, 11, 12);
+    advanceTime(cluster, 200_000, 11, 12);
     assert.equal(cluster.line('t'), '12 isr 12,11 elr  last ');
-    pass(cluster, 100_000, 11, 12);
+    advanceTime(cluster, 100_000, 11, 12);
     assert.equal(cluster.line('t'), '11 isr 12,11 elr  last ');
     assert.equal(cluster.line('t', 1), '12 isr 12 elr  last ');
     const offset = cluster.log.endOffset();
-    pass(cluster, 301_000, 11, 12);
+    advanceTime(cluster, 301_000, 11, 12);
     assert.equal(cluster.log.endOffset(), offset);
   });
 
@@ -266,10 +266,10 @@ describe('a controller with many brokers', () => {
     cluster.heartbeat(11, { fence: true });
     cluster.heartbeat(11);
     for (const index of indexes) assert.equal(cluster.alterIsr('t', index, [12, 11]), 0);
-    pass(cluster, 1000, 11, 12);
+    advanceTime(cluster, 1000, 11, 12);
     const { written } = cluster.image;
     const looks = mock.method(written, 'partitionLeader');
-    pass(cluster, 301_000, 11, 12);
+    advanceTime(cluster, 301_000, 11, 12);
     const { id } = written.topicByName('t')!;
     assert.deepEqual(new Set(indexes.map((index) => written.partition(id, index)?.leader)), new Set([11]));
     assert.equal(looks.mock.callCount(), indexes.length);
@@ -282,7 +282,7 @@ describe('a controller with many brokers', () => {
     cluster.heartbeat(11, { fence: true });
     cluster.heartbeat(11);
     assert.equal(cluster.alterIsr('t', 0, [12, 11]), 0);
-    pass(cluster, 1_000_000, 11, 12);
+    advanceTime(cluster, 1_000_000, 11, 12);
     assert.equal(cluster.partition('t').leader, 12);
   });
 
@@ -293,10 +293,10 @@ describe('a controller with many brokers', () => {
     cluster.heartbeat(12, { fence: true });
     cluster.heartbeat(11, { fence: true });
     cluster.heartbeat(12);
-    pass(cluster, 301_000, 12);
+    advanceTime(cluster, 301_000, 12);
     assert.equal(cluster.line('t'), '-1 isr  elr 11 last 11');
     assert.equal(cluster.setConfig(4, '', 'unclean.leader.election.enable', 'true'), 0);
-    pass(cluster, 301_000, 12);
+    advanceTime(cluster, 301_000, 12);
     assert.equal(cluster.line('t'), '12 isr 12 elr  last  recovering');
   });
 

@@ -20,12 +20,12 @@ function subset(from: readonly number[], bits: number): number[] {
 }
 
 /** A broker in controlled shutdown keeps requesting it. */
-function beat(cluster: FakeBrokers, id: number, wants: Parameters<FakeBrokers['heartbeat']>[1]): void {
+function sendHeartbeat(cluster: FakeBrokers, id: number, wants: Parameters<FakeBrokers['heartbeat']>[1]): void {
   const isLeaving = cluster.image.written.broker(id)?.inControlledShutdown === true;
   cluster.heartbeat(id, isLeaving ? { ...wants, shutDown: true } : wants);
 }
 
-function happen(cluster: FakeBrokers, [kind, a, b, c]: Event): void {
+function applyEvent(cluster: FakeBrokers, [kind, a, b, c]: Event): void {
   const id = ids[a % ids.length];
   const topic = topics[b % topics.length];
   const exists = cluster.image.written.topicByName(topic) !== undefined;
@@ -35,16 +35,16 @@ function happen(cluster: FakeBrokers, [kind, a, b, c]: Event): void {
       return;
     case 1:
     case 2:
-      beat(cluster, id, {});
+      sendHeartbeat(cluster, id, {});
       return;
     case 3:
-      beat(cluster, id, { fence: true });
+      sendHeartbeat(cluster, id, { fence: true });
       return;
     case 4:
-      beat(cluster, id, c % 2 === 0 ? { shutDown: true, offset: 0 } : { shutDown: true });
+      sendHeartbeat(cluster, id, c % 2 === 0 ? { shutDown: true, offset: 0 } : { shutDown: true });
       return;
     case 5:
-      beat(cluster, id, { offline: [uuid('directory', id, c % 2)] });
+      sendHeartbeat(cluster, id, { offline: [uuid('directory', id, c % 2)] });
       return;
     case 6:
       cluster.clock.advance(b * 20);
@@ -172,7 +172,7 @@ describe("the controller's replication decisions", () => {
         }
         const before = new Map<string, PartitionState>();
         for (const one of events) {
-          happen(cluster, one);
+          applyEvent(cluster, one);
           checkAll(cluster, before, overrides.changesPerPart !== undefined);
         }
         const expected = dumpCommitted(cluster.image);
@@ -198,7 +198,7 @@ describe("the controller's replication decisions", () => {
         cluster.start(...ids);
         for (const one of events) {
           const start = cluster.log.records.length;
-          happen(cluster, one);
+          applyEvent(cluster, one);
           for (const { apiKey, message } of cluster.log.records.slice(start)) {
             if (apiKey !== recordKey.registerBroker) continue;
             const { brokerId, fenced } = message as { brokerId: number; fenced: boolean };

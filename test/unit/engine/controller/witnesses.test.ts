@@ -68,12 +68,12 @@ for (const [name, change] of Object.entries(doubts)) {
 
 test('a broker that returns after fencing gets its full session timeout for a while, but a new incarnation does not', () => {
   const given = new Case([1, 2, 3], [3]);
-  given.witnesses.noteFenced(given.brokers[1], given.nowMs);
+  given.witnesses.recordFenced(given.brokers[1], given.nowMs);
   given.nowMs += distrustMs - 1;
   given.reports(3);
   assert.deepEqual(given.vanished(), []);
   given.nowMs += 1;
   assert.deepEqual(given.vanished(), [2]);
-  given.witnesses.noteFenced({ ...given.brokers[1], epoch: 5 }, given.nowMs);
+  given.witnesses.recordFenced({ ...given.brokers[1], epoch: 5 }, given.nowMs);
   assert.deepEqual(given.vanished(), [2]);
 });

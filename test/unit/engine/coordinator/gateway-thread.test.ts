@@ -4,7 +4,7 @@ import { listenersForCallers } from '#engine/coordinator/gateway-thread.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { connectCaller } from '../../../../gateway/caller-connections.ts';
 import { gatewayConnections } from '../../../../workers/gateway-connections.ts';
-import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
 
 /** The listeners are FIRST and SECOND, with these protocols. */
 function propertiesOf(protocols: readonly [string, string], more: Readonly<Record<string, string>> = {}) {
@@ -45,7 +45,7 @@ test('callers never use a listener that requires certificates, or an unauthentic
 });
 
 test("callers never use the node's certificate, and get an explanation if every listener requires one", async () => {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const peer = { listener: 'FIRST', address: '127.0.0.1:1' };
   const task = {
     properties: propertiesOf(['SSL', 'SSL'], { 'ssl.keystore.location': certificates.keyStore('node', ['127.0.0.1']) }),

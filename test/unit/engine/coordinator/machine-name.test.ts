@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import {
   isThisMachine,
   withAdvertisedHosts,
-  withExceptionalHosts,
+  withResolvedOverrides,
 } from '../../../../engine/coordinator/machine-name.ts';
 import { builtInProperties, parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
 
@@ -31,14 +31,14 @@ test('a node recognizes itself by address or name, not by port', () => {
 test('hosts with connection limit overrides are resolved to addresses or rejected', async () => {
   const given = (overrides: string) =>
     parseBrokerConfig(new Map([...builtInProperties(), ['max.connections.per.ip.overrides', overrides]]));
-  const { maxConnectionsPerIpOverrides } = await withExceptionalHosts(given('10.0.0.1:7,localhost:5'));
+  const { maxConnectionsPerIpOverrides } = await withResolvedOverrides(given('10.0.0.1:7,localhost:5'));
   assert.deepEqual([...maxConnectionsPerIpOverrides].sort(), [
     ['10.0.0.1', 7],
     ['127.0.0.1', 5],
     ['localhost', 5],
   ]);
   await assert.rejects(
-    withExceptionalHosts(given('nowhere.invalid:5')),
+    withResolvedOverrides(given('nowhere.invalid:5')),
     /a host that cannot be resolved: nowhere\.invalid/,
   );
 });

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openDirectories, readCleanShutdown } from '#engine/coordinator/log-directories.ts';
-import { forgetRunning, markRunning, runningMarkerName } from '#engine/coordinator/running-marker.ts';
+import { markRunning, removeRunningMarker, runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
@@ -51,12 +51,12 @@ test('a failed directory loses its marker', async (t) => {
   const marker = join(path, runningMarkerName);
   writeFileSync(marker, 'x');
   const logger = new MemoryLogger();
-  const directory = { path } as Parameters<typeof forgetRunning>[0];
-  forgetRunning(directory, logger);
+  const directory = { path } as Parameters<typeof removeRunningMarker>[0];
+  removeRunningMarker(directory, logger);
   assert.equal(existsSync(marker), false);
-  forgetRunning(directory, logger);
+  removeRunningMarker(directory, logger);
   renameSync(path, `${path}-gone`);
-  forgetRunning(directory, logger);
+  removeRunningMarker(directory, logger);
   rmSync(`${path}-gone`, { recursive: true });
   assert.deepEqual(logger.lines, []);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openListeners, unsupported } from '../../../../engine/coordinator/supported.ts';
+import { unauthenticatedListeners, unsupported } from '../../../../engine/coordinator/supported.ts';
 import { builtInProperties, parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
 
 function withProperties(changes: Readonly<Record<string, string>>): ReturnType<typeof parseBrokerConfig> {
@@ -94,7 +94,7 @@ test('externally reachable listeners without authentication are detected', () =>
     'listener.name.closed.ssl.client.auth': 'required',
   });
   assert.deepEqual(
-    openListeners(config).map(({ listener }) => listener),
+    unauthenticatedListeners(config).map(({ listener }) => listener),
     ['PLAINTEXT', 'OPEN'],
   );
 });

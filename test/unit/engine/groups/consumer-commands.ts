@@ -4,7 +4,7 @@ import type { ConsumerGroupRecord } from '#engine/groups/consumer/records.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { ConsumerHeartbeatCall } from '#engine/protocol/group-calls.ts';
-import { idOf, type MadeTopics } from '../../../support/clients/made-topics.ts';
+import { type FakeGroupTopics, idOf } from '../../../support/clients/fake-group-topics.ts';
 
 const noTags = { unknownTaggedFields: [] };
 const states = new Map([
@@ -98,7 +98,7 @@ export function heartbeatCall(name: string, epoch: number, words: Words): Consum
 }
 
 /** Resolves the patterns to topics, as the state machine's host would. */
-export function topicsOfPatterns(patterns: readonly string[], topics: MadeTopics): Map<string, readonly string[]> {
+export function topicsOfPatterns(patterns: readonly string[], topics: FakeGroupTopics): Map<string, readonly string[]> {
   return new Map(
     patterns.map((pattern) => [pattern, topics.names.filter((name) => new RegExp(`^(${pattern})$`).test(name))]),
   );

@@ -10,7 +10,7 @@ import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { idOf, type MadeTopics } from '../../../support/clients/made-topics.ts';
+import { type FakeGroupTopics, idOf } from '../../../support/clients/fake-group-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { topicsOfPatterns } from './consumer-commands.ts';
 import { subscription } from './group-scenario.ts';
@@ -64,7 +64,7 @@ class Consumer implements Client {
   topics: readonly string[] = ['a'];
   pattern = '';
   /** Whether to resend all fields, because the last heartbeat was rejected or got no response. */
-  tellsAll = true;
+  sendsAllFields = true;
   waiter: number | null = null;
   heardAtMs = 0;
 
@@ -74,7 +74,7 @@ class Consumer implements Client {
   }
 
   next(): GroupCall {
-    if (this.epoch === 0) this.tellsAll = true;
+    if (this.epoch === 0) this.sendsAllFields = true;
     return this.beat(this.epoch);
   }
 
@@ -84,7 +84,7 @@ class Consumer implements Client {
 
   learn(reply: GroupReplies['consumerHeartbeat'], nowMs: number): void {
     const { errorCode: code = 0, memberEpoch = 0, assignment } = reply;
-    this.tellsAll = code !== 0;
+    this.sendsAllFields = code !== 0;
     if (code === 0) {
       this.heardAtMs = nowMs;
       this.epoch = memberEpoch;
@@ -98,7 +98,7 @@ class Consumer implements Client {
 
   /** The last request will never get a response. */
   restarted(): void {
-    this.tellsAll = true;
+    this.sendsAllFields = true;
   }
 
   private beat(memberEpoch: number): GroupCall {
@@ -111,7 +111,7 @@ class Consumer implements Client {
       ...noTags,
     }));
     const request = {
-      ...(this.tellsAll ? all : nothing),
+      ...(this.sendsAllFields ? all : nothing),
       groupId: 'g',
       memberId: id,
       memberEpoch,
@@ -137,13 +137,13 @@ class ClassicConsumer implements Client {
    * than the current one, so this member may share partitions with another until it rejoins.
    */
   isBehind = false;
-  private readonly topics: MadeTopics;
+  private readonly topics: FakeGroupTopics;
   private memberId = '';
   private generationId = -1;
-  private does: 'joinGroup' | 'syncGroup' | 'heartbeat' = 'joinGroup';
+  private nextApi: 'joinGroup' | 'syncGroup' | 'heartbeat' = 'joinGroup';
   private members: readonly string[] = [];
 
-  constructor(topics: MadeTopics) {
+  constructor(topics: FakeGroupTopics) {
     this.topics = topics;
   }
 
@@ -151,8 +151,8 @@ class ClassicConsumer implements Client {
     const { memberId, generationId } = this;
     const identity = { groupId: 'g', memberId, generationId, groupInstanceId: null, ...noTags };
     const protocolType = 'consumer';
-    if (this.does === 'heartbeat') return { api: 'heartbeat', request: identity };
-    if (this.does === 'syncGroup') {
+    if (this.nextApi === 'heartbeat') return { api: 'heartbeat', request: identity };
+    if (this.nextApi === 'syncGroup') {
       const assignments = this.members.map((member, index) => {
         const partitions = [0, 1, 2, 3].filter((partition) => partition % this.members.length === index);
         const assignment = writeAssignment(new Map([[idOf('a'), partitions]]), 0, this.topics);
@@ -178,23 +178,23 @@ class ClassicConsumer implements Client {
     const { errorCode: code = 0, ...told } = reply as GroupReplies['joinGroup'] & GroupReplies['syncGroup'];
     if (code === 0) {
       this.heardAtMs = nowMs;
-      if (this.does === 'joinGroup') {
+      if (this.nextApi === 'joinGroup') {
         this.isBehind = false;
         this.memberId = told.memberId!;
         this.generationId = told.generationId!;
         this.members = (told.members ?? []).map(({ memberId }) => memberId!);
-        this.does = 'syncGroup';
-      } else if (this.does === 'syncGroup') {
+        this.nextApi = 'syncGroup';
+      } else if (this.nextApi === 'syncGroup') {
         this.owned = readAssignment(told.assignment as Uint8Array, this.topics)!.partitions;
-        this.does = 'heartbeat';
+        this.nextApi = 'heartbeat';
       }
     } else if (code === errorCode.MEMBER_ID_REQUIRED) this.memberId = told.memberId!;
     else if (code === errorCode.UNKNOWN_MEMBER_ID) {
       this.memberId = '';
       this.owned = [];
-      this.does = 'joinGroup';
+      this.nextApi = 'joinGroup';
     } else if (code === errorCode.REBALANCE_IN_PROGRESS || code === errorCode.ILLEGAL_GENERATION) {
-      this.does = 'joinGroup';
+      this.nextApi = 'joinGroup';
     }
   }
 
@@ -225,7 +225,7 @@ class Run extends MachineRun {
     const { random } = this;
     const kind = random.below(20);
     if (kind < 10) this.act();
-    else if (kind < 12) this.pass(random.below(2000));
+    else if (kind < 12) this.advanceTime(random.below(2000));
     else if (kind < 18) this.decide(true);
     else if (kind < 19) this.resolve();
     else if (random.oneIn(5)) this.restart();
@@ -239,7 +239,7 @@ class Run extends MachineRun {
       for (const consumer of this.consumers) this.beat(consumer);
       while (this.held.length > 0) this.decide(false);
       this.resolve();
-      this.pass(4000);
+      this.advanceTime(4000);
     }
     const group = this.machine.batched.get('g')?.group ?? this.machine.groups.get('g');
     if (this.consumers.size === 0) return;
@@ -278,7 +278,7 @@ class Run extends MachineRun {
         if (!(consumer instanceof Consumer)) break;
         consumer.topics = [['a'], ['b'], ['a', 'b'], []][random.below(4)]!;
         consumer.pattern = consumer.topics.length === 0 || random.oneIn(4) ? '[a]' : '';
-        consumer.tellsAll = true;
+        consumer.sendsAllFields = true;
         break;
       case 2:
         if (random.oneIn(3)) this.topics.set('b', this.topics.find('b')!.partitions + 1);
@@ -309,7 +309,7 @@ class Run extends MachineRun {
   }
 
   /** Advances time while live clients keep sending heartbeats. */
-  private pass(ms: number): void {
+  private advanceTime(ms: number): void {
     this.advance(ms);
     for (const consumer of this.consumers) {
       if (this.nowMs < consumer.heardAtMs + 10_000) continue;

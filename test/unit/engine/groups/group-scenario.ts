@@ -10,7 +10,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { GroupCall, GroupReply } from '#engine/protocol/group-calls.ts';
-import { consumerConfig } from '../../../support/clients/made-topics.ts';
+import { consumerConfig } from '../../../support/clients/fake-group-topics.ts';
 import {
   describedText as consumerGroupText,
   consumerRecordText,
@@ -31,7 +31,7 @@ interface Client {
 
 export type Words = Readonly<Record<string, string | undefined>>;
 
-interface Asked {
+interface SentCall {
   readonly who: string;
   readonly call: GroupCall;
 }
@@ -57,7 +57,7 @@ export class GroupScenario extends MachineRun {
   holds = false;
   private readonly held: Extract<GroupEffect, { kind: 'append' }>[] = [];
   private readonly jobs: Extract<GroupMessage, { kind: 'assign' }>[] = [];
-  private readonly asked: Asked[] = [];
+  private readonly asked: SentCall[] = [];
 
   constructor() {
     super();
@@ -228,7 +228,7 @@ function recordText(record: GroupRecord): string {
 }
 
 /** The fields of replies that are printed. */
-interface Told {
+interface ResponseFields {
   readonly errorCode?: number;
   readonly memberId?: string;
   readonly generationId?: number;
@@ -237,15 +237,15 @@ interface Told {
   readonly skipAssignment?: boolean;
   readonly assignment?: Uint8Array;
   readonly members: readonly { readonly memberId: string; readonly errorCode?: number }[];
-  readonly topics: readonly ToldTopic[];
+  readonly topics: readonly ResponseTopic[];
 }
 
-interface ToldTopic {
+interface ResponseTopic {
   readonly name: string;
-  readonly partitions: readonly ToldPartition[];
+  readonly partitions: readonly ResponsePartition[];
 }
 
-interface ToldPartition {
+interface ResponsePartition {
   readonly partitionIndex: number;
   readonly committedOffset: bigint;
   readonly metadata: string;
@@ -269,17 +269,17 @@ function replyText(call: GroupCall, reply: GroupReply): string {
     case 'deleteGroups':
       return `delete ${codes(reply as unknown as Listed[])}`;
     case 'offsetFetch':
-      return (reply as unknown as Told[])
+      return (reply as unknown as ResponseFields[])
         .map(({ topics, errorCode: code }) =>
           code ? `fetch refused ${nameOf(code)}` : `offsets ${offsetsText(topics)}`,
         )
         .join(' ');
     default:
-      return toldText(call.api, reply as unknown as Told);
+      return responseText(call.api, reply as unknown as ResponseFields);
   }
 }
 
-function toldText(api: GroupCall['api'], told: Told): string {
+function responseText(api: GroupCall['api'], told: ResponseFields): string {
   const error = told.errorCode ? `refused ${nameOf(told.errorCode)}` : null;
   const topicCodes = (): string => told.topics.map(({ name, partitions }) => `${name} ${codes(partitions)}`).join(' ');
   switch (api) {
@@ -300,7 +300,14 @@ function toldText(api: GroupCall['api'], told: Told): string {
   }
 }
 
-function joinedText({ memberId, generationId, protocolName, leader = '', members = [], skipAssignment }: Told): string {
+function joinedText({
+  memberId,
+  generationId,
+  protocolName,
+  leader = '',
+  members = [],
+  skipAssignment,
+}: ResponseFields): string {
   const ids = members.map((one) => one.memberId);
   const part = ids.length > 0 ? `leads [${ids.join(' ')}]` : `follows ${leader}`;
   const skips = skipAssignment ? ' skips assignment' : '';
@@ -323,7 +330,7 @@ function codes(items: readonly { errorCode?: number }[]): string {
   return `[${items.map((item) => ((item.errorCode ?? 0) === 0 ? 'ok' : nameOf(item.errorCode!))).join(' ')}]`;
 }
 
-function offsetsText(topics: readonly ToldTopic[]): string {
+function offsetsText(topics: readonly ResponseTopic[]): string {
   const parts = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, committedOffset, metadata, errorCode: code }) => {
       const note = metadata === '' ? '' : `(${metadata})`;

@@ -2,13 +2,13 @@ import type { Moment } from '#engine/base/topic-machine.ts';
 import type { GroupRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupMachineOptions } from '#engine/groups/types.ts';
-import { consumerConfig, defaultSettings, MadeTopics } from '../../../support/clients/made-topics.ts';
+import { consumerConfig, defaultSettings, FakeGroupTopics } from '../../../support/clients/fake-group-topics.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
 /** A group state machine with its clock, log and topics. */
 export abstract class MachineRun {
   readonly log: GroupRecord[] = [];
-  readonly topics = new MadeTopics();
+  readonly topics = new FakeGroupTopics();
   readonly logger = new MemoryLogger();
   abstract machine: GroupMachine;
   nowMs = 0;

@@ -76,8 +76,8 @@ test('pending transactional offsets can be deleted directly, with their topic or
 test('uncommitted offsets are visible only to deletions', () => {
   const store = new OffsetStore();
   const [first, second, gone] = [record(0, 1n), record(0, 2n), record(0, null)];
-  store.handedOver([first]);
-  store.handedOver([second]);
+  store.appendStarted([first]);
+  store.appendStarted([second]);
   assert.deepEqual([store.get('g', 't', 0), store.hasWritten('g', 't', 0)], [undefined, true]);
   assert.deepEqual(store.written('g'), [['t', 0, second.value]]);
   assert.deepEqual([...store.groupsWith(new Set(['t', 'u']))], ['g']);
@@ -85,7 +85,7 @@ test('uncommitted offsets are visible only to deletions', () => {
   store.decided([first]);
   store.replay(first, 0, null);
   assert.deepEqual(store.written('g'), [['t', 0, second.value]]);
-  store.handedOver([gone]);
+  store.appendStarted([gone]);
   assert.equal(store.hasWritten('g', 't', 0), false);
   assert.deepEqual(store.written('g'), []);
   // The last two appends fail, so the first one stays in effect.

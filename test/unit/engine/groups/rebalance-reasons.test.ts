@@ -8,20 +8,20 @@ import { calls, GroupScenario, type Words } from './group-scenario.ts';
 function pair(): GroupScenario {
   const scenario = new GroupScenario();
   for (const name of ['a', 'b']) {
-    does(scenario, name, 'join');
-    does(scenario, name, 'join');
+    runAction(scenario, name, 'join');
+    runAction(scenario, name, 'join');
   }
   scenario.advance(6000);
   settle(scenario);
   return scenario;
 }
 
-function does(scenario: GroupScenario, name: string, what: string, words: Words = {}): void {
+function runAction(scenario: GroupScenario, name: string, what: string, words: Words = {}): void {
   scenario.call(name, calls[what]!(scenario.client(name), words, name));
 }
 
 function settle(scenario: GroupScenario): void {
-  for (const name of ['a', 'b']) does(scenario, name, 'sync');
+  for (const name of ['a', 'b']) runAction(scenario, name, 'sync');
 }
 
 function reasons(scenario: GroupScenario): string[] {
@@ -41,9 +41,9 @@ test('members that join and leave are named, with the reason that they gave', ()
   };
   scenario.call('b', withReason('consumer poll timeout has expired.'));
   assert.equal(reasons(scenario).at(-1), '2: b-2 did not poll for 60 s [||b-2]');
-  does(scenario, 'a', 'join');
-  does(scenario, 'a', 'sync');
-  does(scenario, 'a', 'leave');
+  runAction(scenario, 'a', 'join');
+  runAction(scenario, 'a', 'sync');
+  runAction(scenario, 'a', 'leave');
   assert.equal(reasons(scenario).at(-1), '3: a-1 left (no reason given) [|a-1|]');
 });
 
@@ -51,15 +51,15 @@ test('members that time out are recorded, even while others join', () => {
   const scenario = pair();
   for (let beats = 0; beats < 3; beats++) {
     scenario.advance(4000);
-    does(scenario, 'a', 'beat');
+    runAction(scenario, 'a', 'beat');
   }
   assert.equal(reasons(scenario).at(-1), '2: b-2 sent no heartbeat for 10 s [||b-2]');
 
   const slow = pair();
-  does(slow, 'a', 'join');
+  runAction(slow, 'a', 'join');
   for (let beats = 0; beats < 10; beats++) {
     slow.advance(6000);
-    does(slow, 'b', 'beat');
+    runAction(slow, 'b', 'beat');
   }
   assert.equal(
     reasons(slow).at(-1),

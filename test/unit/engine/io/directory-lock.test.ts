@@ -31,17 +31,17 @@ async function start(t: TestContext, command: string, args: string[]): Promise<H
   return { child, word: first instanceof Buffer ? first.toString().trim() : errors.trim() };
 }
 
-const ours = (t: TestContext, ...directories: string[]) =>
+const lockWithMillrace = (t: TestContext, ...directories: string[]) =>
   start(t, process.execPath, [join(support, 'nodes/lock-holder.ts'), ...directories]);
-const javas = (t: TestContext, directory: string) =>
+const lockWithJava = (t: TestContext, directory: string) =>
   start(t, 'java', [...javaProgram(join(support, 'apache/java/LockHolder.java')), join(directory, '.lock')]);
 
 it('rejects a second start with a one-line error, and creates no file except .lock', async (t) => {
   const directory = tempDirFor(t);
   const other = tempDirFor(t);
-  const first = await ours(t, directory);
+  const first = await lockWithMillrace(t, directory);
   assert.equal(first.word, 'locked');
-  const second = await ours(t, other, directory);
+  const second = await lockWithMillrace(t, other, directory);
   assert.match(second.word, /^log directory \S+ is in use by (another process|process \d+ \(.+\))$/);
   assert.ok(second.word.includes(directory));
   assert.ok(isPortable || second.word.includes(`process ${first.child.pid}`));
@@ -55,15 +55,15 @@ it('is free again after a release, an exit or kill -9', async (t) => {
   const directory = tempDirFor(t);
   const released = await lockDirectory(directory);
   await released.release();
-  const ended = await ours(t, directory);
+  const ended = await lockWithMillrace(t, directory);
   assert.equal(ended.word, 'locked');
   ended.child.stdin!.end();
   await once(ended.child, 'close');
-  const killed = await ours(t, directory);
+  const killed = await lockWithMillrace(t, directory);
   assert.equal(killed.word, 'locked');
   killed.child.kill('SIGKILL');
   await once(killed.child, 'close');
-  const again = await ours(t, directory);
+  const again = await lockWithMillrace(t, directory);
   assert.equal(again.word, 'locked');
 });
 
@@ -86,15 +86,15 @@ it('reports a missing directory', async (t) => {
 it("is mutually exclusive with Apache Kafka's lock", async (t) => {
   if (findProgram('java') === null && !skipForWant(t, 'Java')) return;
   const directory = tempDirFor(t);
-  const java = await javas(t, directory);
+  const java = await lockWithJava(t, directory);
   assert.equal(java.word, 'locked');
   await assert.rejects(lockDirectory(directory), (error: DirectoryLockError) => error.reason === 'held');
   java.child.stdin!.end();
   await once(java.child, 'close');
   const lock = await lockDirectory(directory);
-  assert.equal((await javas(t, directory)).word, 'refused');
+  assert.equal((await lockWithJava(t, directory)).word, 'refused');
   await lock.release();
-  assert.equal((await javas(t, directory)).word, 'locked');
+  assert.equal((await lockWithJava(t, directory)).word, 'locked');
 });
 
 it("finds the holder in the kernel's lock table", () => {

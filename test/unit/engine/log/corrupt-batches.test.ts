@@ -5,7 +5,7 @@ import { isHealthy, noTransactions } from '#engine/log/scrub/verification.ts';
 import { verifySegment } from '#engine/log/scrub/verify-segment.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { BatchStreamCheck } from '#engine/protocol/records/batch-stream-check.ts';
-import { faultOf } from '#engine/replica/copied-batches.ts';
+import { validationError } from '#engine/replica/copied-batches.ts';
 import { emptyBatchFor } from '#engine/replica/repair/made-batches.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
@@ -60,7 +60,7 @@ test('every flipped bit of a segment is attributed to its batch, and stops uploa
     assert.deepEqual(await rangesIn(bytes, 10), [[offset, offset + 2]], `bit ${bit}`);
     if (offset === 0 || offset === 8) continue;
     assert.equal(passesUpload(bytes, 10), false, `bit ${bit}`);
-    assert.notEqual(faultOf(bytes, 0, 100, checksum), null, `bit ${bit}`);
+    assert.notEqual(validationError(bytes, 0, 100, checksum), null, `bit ${bit}`);
   }
 });
 

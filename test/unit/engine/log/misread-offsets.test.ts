@@ -6,10 +6,10 @@ import type { LogFailure } from '#engine/log/log-error.ts';
 import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
+import { BitRotDisk } from '../../../support/worlds/bit-rot-disk.ts';
 import { cleanTestLog, jobsOver } from '../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../support/worlds/compaction-model.ts';
-import { logFixture, type OpenChoices, openTestLog } from '../../../support/worlds/log-fixture.ts';
-import { RotDisk } from '../../../support/worlds/rot-disk.ts';
+import { logFixture, openTestLog, type TestLogOptions } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const firstLog = 'topic-0/00000000000000000000.log';
@@ -46,11 +46,11 @@ function flip(bytes: Uint8Array, bit: number): void {
   bytes[bit >> 3]! ^= 1 << (bit & 7);
 }
 
-async function filled(baseOffsets = offsetsOf(batches), choices: OpenChoices = {}) {
+async function filledLog(baseOffsets = offsetsOf(batches), choices: TestLogOptions = {}) {
   const inner = new SimulatedDisk();
   /** The bit to flip in each upcoming read of the first segment. */
   const misreads: (number | null)[] = [];
-  const disk = new RotDisk(inner, (bytes, path, positionBytes) => {
+  const disk = new BitRotDisk(inner, (bytes, path, positionBytes) => {
     const bit = path === firstLog ? (misreads.shift() ?? null) : null;
     if (bit !== null) flip(bytes, bit - positionBytes * 8);
   });
@@ -76,7 +76,7 @@ test('a truncation that misreads a bit truncates at the right offset, or fails a
   const kept = 3;
   let errors = 0;
   for (const { batch, bit, where } of bitsOf(placingBytes)) {
-    const { inner, log, misreads } = await filled();
+    const { inner, log, misreads } = await filledLog();
     misreads.push(bit);
     const error = await new Promise<LogFailure | null>((resolve) => log.truncateTo(kept * count, resolve));
     const expected = error === null ? kept : batches;
@@ -91,14 +91,14 @@ test('a truncation that misreads a bit truncates at the right offset, or fails a
 });
 
 test('recovery truncates before a batch whose base offset the next batch contradicts', async () => {
-  const files = (await filled()).inner.contents();
+  const files = (await filledLog()).inner.contents();
   for (const { batch, bit, where } of bitsOf(baseOffsetBytes, batches - 1)) {
     assert.deepEqual(await recoveredWithFlip(files, bit), [batch * count, batch], where);
   }
 });
 
 test('recovery keeps a batch after a compaction gap when the next batch is damaged', async () => {
-  const files = (await filled([0, 100, 104])).inner.contents();
+  const files = (await filledLog([0, 100, 104])).inner.contents();
   const checksumBit = (2 * batchBytes + 17) * 8;
   const offsetBit = (2 * batchBytes + 7) * 8 + 6;
   for (const bit of [checksumBit, offsetBit]) assert.deepEqual(await recoveredWithFlip(files, bit), [104, 2]);
@@ -106,12 +106,12 @@ test('recovery keeps a batch after a compaction gap when the next batch is damag
 
 test('a cleaning that misreads a base offset fails, and no record is lost or moved', async () => {
   const config = { cleanupCompact: true, cleanupDelete: false, segmentBytes: 2 * batchBytes };
-  const expected = recordsIn(await batchesOf((await filled(offsetsOf(3), { config })).log));
+  const expected = recordsIn(await batchesOf((await filledLog(offsetsOf(3), { config })).log));
   assert.equal(expected.length, 3 * count);
   // The first read maps the keys, and the second one copies the records.
   for (const before of [[], [null]]) {
     for (const { bit, where } of bitsOf(baseOffsetBytes, 2)) {
-      const { disk, log, misreads } = await filled(offsetsOf(3), { config });
+      const { disk, log, misreads } = await filledLog(offsetsOf(3), { config });
       misreads.push(...before, bit);
       assert.equal((await cleanTestLog(log, jobsOver(disk), 0)).status, 'corrupt', where);
       assert.deepEqual(recordsIn(await batchesOf(log)), expected, where);
@@ -120,7 +120,7 @@ test('a cleaning that misreads a base offset fails, and no record is lost or mov
 });
 
 test('a timestamp lookup fails on a corrupt batch instead of skipping the records after it', async () => {
-  const { log, misreads } = await filled();
+  const { log, misreads } = await filledLog();
   const offset = 3 * count;
   const search = () => promised<OffsetAndTimestamp>((done) => log.lookUpOffset(offset, done));
   const timeOfBatch = () => promised<number>((done) => log.timeAtOffset(offset, log.logEndOffset, done));
@@ -133,7 +133,7 @@ test('a timestamp lookup fails on a corrupt batch instead of skipping the record
 
 test('a log opens in spite of a corrupt batch among its durable records, and warns of what it could not read', async () => {
   const config = { segmentBytes: 2 * batchBytes };
-  const files = (await filled(offsetsOf(batches), { config })).inner.contents();
+  const files = (await filledLog(offsetsOf(batches), { config })).inner.contents();
   flip(files[firstLog]!, (batchBytes + 8) * 8);
   const segments = Object.fromEntries(Object.entries(files).filter(([name]) => !/snapshot|epoch/.test(name)));
   const fixture = logFixture();

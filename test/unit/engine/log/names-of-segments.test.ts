@@ -14,10 +14,10 @@ import {
 } from '../../../support/worlds/log-fixture.ts';
 import { type DiskOperation, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-const isOfRecords = ({ kind, path }: DiskOperation): boolean => kind === 'write' && path.endsWith('.log');
+const isSegmentWrite = ({ kind, path }: DiskOperation): boolean => kind === 'write' && path.endsWith('.log');
 
 /** A log with a few segments, the last not yet full. Later operations that match `isHeld` wait for the test. */
-async function heldLog(flushMessages: number, isHeld = isOfRecords) {
+async function heldLog(flushMessages: number, isHeld = isSegmentWrite) {
   const config = { segmentBytes: 1000, flushMessages };
   const held: (() => void)[] = [];
   let isHolding = false;

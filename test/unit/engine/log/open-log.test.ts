@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DiskFile, Done } from '../../../../engine/base/disk.ts';
 import { completed } from '../../../../engine/base/promised.ts';
 import { ForwardingDisk } from '../../../support/worlds/forwarding-disk.ts';
-import { appendTo, logFixture, type OpenChoices, openTestLog } from '../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, type TestLogOptions } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 /** Tracks open file handles. */
@@ -44,7 +44,7 @@ for (const [what, choices] of [
   ['closed well', {}],
   ['broken in the middle', { cleanShutdown: false }],
   ['lost above its start', { cleanShutdown: false, logStartOffset: 1000 }],
-] as const satisfies readonly (readonly [string, OpenChoices])[]) {
+] as const satisfies readonly (readonly [string, TestLogOptions])[]) {
   test(`a log that was ${what} keeps its segment files open, and leaks none if any step of opening fails`, async () => {
     const whole = await filledFiles();
     const name = second(whole);

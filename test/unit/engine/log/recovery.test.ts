@@ -22,7 +22,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const firstLog = 'topic-0/00000000000000000000.log';
 const config = { segmentBytes: 600, indexIntervalBytes: 100 };
 
-async function filled(batches = 30): Promise<{ fixture: LogFixture; files: Record<string, Uint8Array> }> {
+async function filledLog(batches = 30): Promise<{ fixture: LogFixture; files: Record<string, Uint8Array> }> {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config });
@@ -47,7 +47,7 @@ function opened(fixture: LogFixture, files: Record<string, Uint8Array>, cleanShu
 }
 
 test('a torn tail is truncated, at every byte, even after a supposedly clean shutdown', async () => {
-  const { fixture, files } = await filled(3);
+  const { fixture, files } = await filledLog(3);
   const whole = files[firstLog];
   const batchBytes = whole.length / 3;
   for (let length = 0; length < whole.length; length += 7) {
@@ -63,7 +63,7 @@ test('a torn tail is truncated, at every byte, even after a supposedly clean shu
 });
 
 test('the log is truncated before a batch with a bad checksum, and later segments are removed', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const names = logNames(files);
   assert.ok(names.length > 3);
   const broken = files[names[1]].slice();
@@ -120,7 +120,7 @@ test('a replica of a compacted log is complete after a crash, even if its topic 
 });
 
 test('a power failure that loses the end of a segment, and the contents of the next, leaves no hole', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const [next, last] = logNames(files).reverse();
   const [lost] = splitBatches(files[last]).slice(-1);
   const left = files[last].subarray(0, files[last].length - lost.length);
@@ -133,7 +133,7 @@ test('a power failure that loses the end of a segment, and the contents of the n
 });
 
 test('segments below the recovery point are not scanned', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const names = logNames(files);
   const broken = files[names[0]].slice();
   broken[70] ^= 1;
@@ -142,7 +142,7 @@ test('segments below the recovery point are not scanned', async () => {
 });
 
 test('recovery holds no more than the indexes of a segment or two, however many there are', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const names = logNames(files);
   const written = new Set<string>();
   let maxHeld = 0;
@@ -162,7 +162,7 @@ test('recovery holds no more than the indexes of a segment or two, however many 
 });
 
 test('missing, torn and damaged indexes are rebuilt', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const indexes = Object.keys(files).filter((name) => /index$/.test(name));
   const damages: ((bytes: Uint8Array) => Uint8Array | null)[] = [
     () => null,
@@ -214,7 +214,7 @@ test('a log does not start at its second segment after a power failure loses all
 });
 
 test('a corrupt snapshot or epoch file is rebuilt from the batches', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const damaged: Record<string, Uint8Array> = { ...files, 'topic-0/leader-epoch-checkpoint': Uint8Array.of(1, 2, 3) };
   for (const name of Object.keys(files)) if (name.endsWith('.snapshot')) damaged[name] = files[name].slice(0, 20);
   const { log } = await opened(fixture, damaged, true, 30);
@@ -226,7 +226,7 @@ test('a corrupt snapshot or epoch file is rebuilt from the batches', async () =>
 });
 
 test('leftovers of deletions and cleanings are removed, and a complete swap is finished', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const names = logNames(files);
   const extra = {
     'topic-0/00000000000000000000.log.deleted': new Uint8Array(5),
@@ -248,7 +248,7 @@ test('leftovers of deletions and cleanings are removed, and a complete swap is f
 });
 
 test('an incomplete swap file replaces nothing while the old segments exist', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const [, second, third] = logNames(files);
   const torn = Uint8Array.from(Buffer.concat([files[second], files[third]]).subarray(0, -1));
   const { log, disk } = await opened(fixture, { ...files, [`${second}.swap`]: torn }, true, 30);
@@ -257,7 +257,7 @@ test('an incomplete swap file replaces nothing while the old segments exist', as
 });
 
 test("another topic's directory is refused", async () => {
-  const { fixture, files } = await filled(1);
+  const { fixture, files } = await filledLog(1);
   const disk = new SimulatedDisk({ files });
   await assert.rejects(openTestLog(disk, fixture, { topicId: 'BBBBBBBBBBBBBBBBBBBBBQ' }), { reason: 'other-topic' });
   assert.deepEqual(disk.contents(), files);
@@ -309,7 +309,7 @@ test('aborted transactions and the last stable offset survive a crash', async ()
 });
 
 test('no producer snapshot remains if all records above the log start offset are lost', async () => {
-  const { fixture, files } = await filled();
+  const { fixture, files } = await filledLog();
   const later = logNames(files).slice(1);
   const left: Record<string, Uint8Array> = { ...files, [firstLog]: files[firstLog].slice(0, 100) };
   for (const name of later) delete left[name];

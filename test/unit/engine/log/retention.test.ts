@@ -13,7 +13,7 @@ import { type DiskOperation, type Fault, SimulatedDisk } from '../../../support/
 
 const segmented = { segmentBytes: 600, indexIntervalBytes: 100 };
 
-async function filled(config = {}) {
+async function filledLog(config = {}) {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config: { ...segmented, ...config } });
@@ -21,18 +21,19 @@ async function filled(config = {}) {
   return { fixture, disk, log };
 }
 
-const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
+const applyRetention = (log: PartitionLog, nowMs: number) =>
+  promised<number>((done) => log.applyRetention(nowMs, done));
 const lookUp = (log: PartitionLog, timestampMs: number) =>
   promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
 const names = (disk: SimulatedDisk, suffix: string) =>
   Object.keys(disk.contents()).filter((name) => name.endsWith(suffix));
 
 test('retention by time deletes whole segments below the high watermark, and removes their files later', async () => {
-  const { fixture, disk, log } = await filled({ retentionMs: 1000 });
-  assert.equal(await retain(log, 1_003_000), 0);
+  const { fixture, disk, log } = await filledLog({ retentionMs: 1000 });
+  assert.equal(await applyRetention(log, 1_003_000), 0);
   log.setHighWatermark(30);
   const before = log.segmentCount;
-  const deleted = await retain(log, 1_003_000);
+  const deleted = await applyRetention(log, 1_003_000);
   assert.ok(deleted > 0 && log.segmentCount === before - deleted);
   assert.ok(log.logStartOffset > 0 && log.logStartOffset <= 20);
   assert.equal(await readFrom(log, log.logStartOffset - 1), 'out-of-range');
@@ -49,9 +50,9 @@ test('on a full disk, the active segment is deleted once all its records are bel
   log.setHighWatermark(3);
   health.beginMeasurement()(1 << 20, 1 << 20, true);
   log.deleteRecordsBefore(2);
-  assert.equal(await retain(log, 0), 0);
+  assert.equal(await applyRetention(log, 0), 0);
   log.deleteRecordsBefore(3);
-  assert.deepEqual([await retain(log, 0), await retain(log, 0)], [1, 0]);
+  assert.deepEqual([await applyRetention(log, 0), await applyRetention(log, 0)], [1, 0]);
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [3, 3]);
 });
 
@@ -65,7 +66,7 @@ test('a failed rename does not prevent the deletion of other segments', async ()
   for (let i = 0; i < 30; i++) await appendTo(log, { timestampMs: 1_000_000 + i * 100 });
   log.setHighWatermark(30);
   const before = log.segmentCount;
-  await assert.rejects(retain(log, 1_003_000), { code: 'EMFILE' });
+  await assert.rejects(applyRetention(log, 1_003_000), { code: 'EMFILE' });
   assert.ok(log.segmentCount < before - 1);
   fixture.clock.advance(60_000);
   assert.equal(names(disk, '.log').length, log.segmentCount + 1);
@@ -78,9 +79,9 @@ test('a reader continues at the log start offset while the earlier segments are 
   const log = await openTestLog(disk, logFixture(), { config: { ...segmented, retentionMs: 1000 } });
   for (let i = 0; i < 30; i++) await appendTo(log, { timestampMs: 1_000_000 + i * 100 });
   log.setHighWatermark(30);
-  const { log: sameLog } = await filled({ retentionMs: 1000 });
+  const { log: sameLog } = await filledLog({ retentionMs: 1000 });
   sameLog.setHighWatermark(30);
-  assert.ok((await retain(sameLog, 1_003_000)) > 1);
+  assert.ok((await applyRetention(sameLog, 1_003_000)) > 1);
   const start = sameLog.logStartOffset;
   // The reader is at the end of the last deleted segment, and its cached position points into that segment.
   for (let next = 0; next < start; ) {
@@ -89,7 +90,7 @@ test('a reader continues at the log start offset while the earlier segments are 
     next = read.nextOffset;
   }
   isDeferring = true;
-  const deleting = retain(log, 1_003_000);
+  const deleting = applyRetention(log, 1_003_000);
   while (log.logStartOffset === 0) queue.shift()!();
   const reading = readFrom(log, start, 1 << 20, 30);
   while (queue.length > 0) {
@@ -102,14 +103,14 @@ test('a reader continues at the log start offset while the earlier segments are 
 });
 
 test('retention deletes the active segment too, beginning a new one at the log end', async () => {
-  const { disk, log } = await filled({ retentionMs: 1000 });
+  const { disk, log } = await filledLog({ retentionMs: 1000 });
   log.setHighWatermark(30);
-  await retain(log, 2_000_000);
+  await applyRetention(log, 2_000_000);
   assert.equal(log.segmentCount, 1);
   assert.equal(log.logStartOffset, 30);
   // After a crash, only this file name shows the log end offset.
   assert.deepEqual(names(disk, '.log'), ['topic-0/00000000000000000030.log']);
-  assert.equal(await retain(log, 3_000_000), 0);
+  assert.equal(await applyRetention(log, 3_000_000), 0);
   assert.equal(await appendTo(log), 30);
 });
 
@@ -126,34 +127,34 @@ test("records without a timestamp age from their segment's modification time, ev
   written.setHighWatermark(5);
   const lastWriteMs = clock.nowMs;
   assert.equal(written.segmentCount, 1);
-  assert.equal(await retain(written, lastWriteMs + 1000), 0, 'it was begun long ago, and written just now');
+  assert.equal(await applyRetention(written, lastWriteMs + 1000), 0, 'it was begun long ago, and written just now');
   assert.equal(written.nextRetentionMs, lastWriteMs + 1000);
   await completed((done) => written.close(done));
   clock.advance(1000);
   const opened = await openTestLog(disk, fixture, choices);
-  assert.equal(await retain(opened, lastWriteMs + 1000), 0);
+  assert.equal(await applyRetention(opened, lastWriteMs + 1000), 0);
   assert.equal(opened.nextRetentionMs, lastWriteMs + 1000);
-  assert.equal(await retain(opened, lastWriteMs + 1001), 1, 'it was opened just now, and written long ago');
+  assert.equal(await applyRetention(opened, lastWriteMs + 1001), 1, 'it was opened just now, and written long ago');
   assert.equal(opened.logStartOffset, 5);
 });
 
 test('retention by size keeps at least retention.bytes', async () => {
-  const { log } = await filled({ retentionMs: -1 });
+  const { log } = await filledLog({ retentionMs: -1 });
   log.setHighWatermark(30);
   const before = log.sizeBytes;
   log.setConfig({ ...defaultLogConfig, ...segmented, retentionMs: -1, retentionBytes: before - 700 });
-  assert.equal(await retain(log, 1_003_000), 1);
+  assert.equal(await applyRetention(log, 1_003_000), 1);
   assert.ok(log.sizeBytes >= before - 700 && log.sizeBytes < before);
 });
 
 test('a compacted log keeps its segments, except those before the log start', async () => {
-  const { log } = await filled({ retentionMs: 1, cleanupDelete: false, cleanupCompact: true });
+  const { log } = await filledLog({ retentionMs: 1, cleanupDelete: false, cleanupCompact: true });
   log.setHighWatermark(30);
-  assert.equal(await retain(log, 9_000_000), 0);
+  assert.equal(await applyRetention(log, 9_000_000), 0);
   assert.equal(log.deleteRecordsBefore(20), true);
   assert.equal(log.deleteRecordsBefore(10), false);
   assert.equal(log.logStartOffset, 20);
-  assert.ok((await retain(log, 9_000_000)) > 0);
+  assert.ok((await applyRetention(log, 9_000_000)) > 0);
   assert.equal(log.logStartOffset, 20);
   assert.equal(await readFrom(log, 19), 'out-of-range');
 });
@@ -169,7 +170,7 @@ test('if the start of an open transaction was deleted, the last stable offset is
 });
 
 test('offsets are looked up by timestamp and by the special timestamps', async () => {
-  const { log } = await filled();
+  const { log } = await filledLog();
   log.setHighWatermark(30);
   assert.deepEqual(await lookUp(log, 1_000_450), { offset: 5, timestampMs: 1_000_500, leaderEpoch: 0 });
   assert.deepEqual(await lookUp(log, 0), { offset: 0, timestampMs: 1_000_000, leaderEpoch: 0 });
@@ -184,7 +185,7 @@ test('offsets are looked up by timestamp and by the special timestamps', async (
 });
 
 test('deleted records in a remaining segment do not hide later records from timestamp lookups', async () => {
-  const { log } = await filled();
+  const { log } = await filledLog();
   log.setHighWatermark(30);
   const { segmentCount } = log;
   assert.ok(log.deleteRecordsBefore(25));
@@ -195,7 +196,7 @@ test('deleted records in a remaining segment do not hide later records from time
 });
 
 test('the max timestamp lookup ignores writes in flight', async () => {
-  const { log } = await filled();
+  const { log } = await filledLog();
   const latest = { offset: 29, timestampMs: 1_002_900, leaderEpoch: 0 };
   const { segmentCount } = log;
   for (let baseOffset = 30; log.segmentCount < segmentCount + 2; baseOffset++) {
@@ -319,7 +320,7 @@ test('a failed flush is reported, and takes the directory offline', async () => 
 });
 
 test('a deleted topic leaves a renamed directory', async () => {
-  const { disk, log } = await filled();
+  const { disk, log } = await filledLog();
   const hex = '0123456789abcdef0123456789abcdef';
   assert.equal(await promised<string | null>((done) => log.retire(hex, done)), `topic-0.${hex}-delete`);
   assert.ok(Object.keys(disk.contents()).every((name) => name.startsWith(`topic-0.${hex}-delete/`)));

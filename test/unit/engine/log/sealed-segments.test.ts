@@ -27,7 +27,8 @@ async function tieredLog(batchCount: number, config: Partial<LogConfig> = {}, di
 
 const next = (log: PartitionLog, nowMs = thenMs) =>
   promised<SealedSegment | null>((done) => log.sealedSegments().next(nowMs, done));
-const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
+const applyRetention = (log: PartitionLog, nowMs: number) =>
+  promised<number>((done) => log.applyRetention(nowMs, done));
 const startsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset];
 
 test('segments are offered in order, except the active one and those with a pending record', async () => {
@@ -81,30 +82,30 @@ test('a segment waits until it is old enough, or enough bytes follow it', async 
 
 test('local retention deletes only what is in the tier, keeps the log start, and seals an old active segment', async () => {
   const log = await tieredLog(3, { localRetentionMs: 10, retentionMs: 20 });
-  assert.equal(await retain(log, thenMs + 100), 0);
+  assert.equal(await applyRetention(log, thenMs + 100), 0);
   log.setHighestTieredOffset(1);
-  assert.equal(await retain(log, thenMs + 10), 0);
-  assert.equal(await retain(log, thenMs + 11), 2);
+  assert.equal(await applyRetention(log, thenMs + 10), 0);
+  assert.equal(await applyRetention(log, thenMs + 11), 2);
   assert.deepEqual(startsOf(log), [0, 2]);
   assert.equal((await next(log))?.nextOffset, 3);
   log.setHighestTieredOffset(2);
-  assert.equal(await retain(log, thenMs + 11), 1);
+  assert.equal(await applyRetention(log, thenMs + 11), 1);
   assert.deepEqual(startsOf(log), [0, 3]);
 });
 
 test('local retention deletes by size, and deletes segments below the log start offset even if they were never uploaded', async () => {
   const log = await tieredLog(5, { localRetentionBytes: 200 });
   log.deleteRecordsBefore(1);
-  assert.equal(await retain(log, thenMs), 1);
+  assert.equal(await applyRetention(log, thenMs), 1);
   log.setHighestTieredOffset(3);
-  assert.equal(await retain(log, thenMs), 1);
+  assert.equal(await applyRetention(log, thenMs), 1);
   assert.deepEqual(startsOf(log), [1, 2]);
 });
 
 test('with remote.log.copy.disable, local segments expire by retention.ms and the log start offset advances with them', async () => {
   const log = await tieredLog(3, { isCopyDisabled: true, localRetentionMs: 1, retentionMs: 20 });
-  assert.equal(await retain(log, thenMs + 20), 0);
-  assert.equal(await retain(log, thenMs + 21), 3);
+  assert.equal(await applyRetention(log, thenMs + 20), 0);
+  assert.equal(await applyRetention(log, thenMs + 21), 3);
   assert.deepEqual(startsOf(log), [3, 3]);
 });
 

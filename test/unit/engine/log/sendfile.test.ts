@@ -47,7 +47,7 @@ async function pinnedWhile(
   config: Partial<LogConfig>,
   happens: (log: PartitionLog) => Promise<unknown>,
 ): Promise<{ same: boolean; wasTruncated: boolean }> {
-  const log = await filled(t, { segmentBytes: 300 * kib, ...config }, new Array(12).fill(32 * kib));
+  const log = await filledLog(t, { segmentBytes: 300 * kib, ...config }, new Array(12).fill(32 * kib));
   log.setHighWatermark(log.logEndOffset);
   const expected = await readFrom(log, 0, 200 * kib);
   assert.ok(expected !== 'out-of-range');
@@ -77,7 +77,7 @@ function endOf(bytes: Uint8Array): number {
   return next;
 }
 
-async function filled(t: TestContext, config: Partial<LogConfig>, sizes: readonly number[]): Promise<PartitionLog> {
+async function filledLog(t: TestContext, config: Partial<LogConfig>, sizes: readonly number[]): Promise<PartitionLog> {
   const log = await openOn(tempDirFor(t), config);
   for (const valueBytes of sizes) await appendTo(log, { valueBytes, count: 2 });
   return log;
@@ -88,7 +88,7 @@ describe('records sent with sendfile', () => {
     const random = new SeededRandom(7);
     const below = (bound: number) => random.below(bound);
     const sizes = Array.from({ length: 300 }, () => (below(4) === 0 ? below(60 * kib) : below(4 * kib)));
-    const log = await filled(t, { segmentBytes: 1 << 20 }, sizes);
+    const log = await filledLog(t, { segmentBytes: 1 << 20 }, sizes);
     let pinnedCount = 0;
     for (let round = 0; round < 600; round++) {
       const offset = 2 * below(sizes.length);
@@ -109,7 +109,7 @@ describe('records sent with sendfile', () => {
   });
 
   it('cover the whole log, region by region, without an offset lookup', async (t) => {
-    const log = await filled(t, {}, new Array(100).fill(32 * kib));
+    const log = await filledLog(t, {}, new Array(100).fill(32 * kib));
     let offset = 0;
     let pieces = 0;
     while (offset < log.logEndOffset) {
@@ -123,7 +123,7 @@ describe('records sent with sendfile', () => {
   });
 
   it('include a first batch of any size', async (t) => {
-    const log = await filled(t, {}, [10, 800 * kib, 10]);
+    const log = await filledLog(t, {}, [10, 800 * kib, 10]);
     const { bytes } = await regionFrom(log, 2, 64 * kib);
     assert.equal(endOf(bytes), 4);
   });
@@ -148,9 +148,9 @@ describe('records sent with sendfile', () => {
   });
 
   it('fall back to a read if they are few, the index is too coarse, or they may not be cached', async (t) => {
-    const few = await filled(t, {}, [10, 10]);
+    const few = await filledLog(t, {}, [10, 10]);
     assert.equal((await regionFrom(few, 0)).range, null);
-    const coarse = await filled(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));
+    const coarse = await filledLog(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));
     assert.equal((await regionFrom(coarse, 0, 256 * kib)).range, null);
     const root = tempDirFor(t);
     const log = await openOn(root);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exposition, formatFor, pageOf } from '#engine/metrics/exposition.ts';
+import { Exposition, formatFor, renderFamilies } from '#engine/metrics/exposition.ts';
 
 function page(format: 'text' | 'openmetrics'): string[] {
   const out = new Exposition();
@@ -15,7 +15,7 @@ function page(format: 'text' | 'openmetrics'): string[] {
   out.begin('millrace_request_duration_seconds').part('_bucket', 3, ['Fetch'], ['le', '+Inf']);
   out.begin('kafka_log_log_size');
   out.single('kafka_server_raft_metrics_high_watermark', Number.POSITIVE_INFINITY);
-  return pageOf(out.families, format).split('\n');
+  return renderFamilies(out.families, format).split('\n');
 }
 
 test('the text format escapes labels, declares types by sample name, and omits empty families', () => {

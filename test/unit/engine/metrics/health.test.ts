@@ -27,8 +27,8 @@ test('any single problem makes the node unhealthy, and is reported', () => {
     [({ node }) => node.set('brokerState', brokerState.leaving), /^the node is shutting down$/],
     [({ node }) => node.set('isFenced', true), /^the controller has fenced this broker$/],
     [({ node }) => node.set('raftLeader', -1), /^the metadata quorum has no leader$/],
-    [({ node }) => node.setOfShard(1, 'isAlive', false), /^shard 1 died/],
-    [({ node }) => node.setOfShard(0, 'lateMs', 1500), /^shard 0 has been unresponsive for 1500 ms$/],
+    [({ node }) => node.setShardField(1, 'isAlive', false), /^shard 1 died/],
+    [({ node }) => node.setShardField(0, 'lateMs', 1500), /^shard 0 has been unresponsive for 1500 ms$/],
     [({ offline }) => ['/a', '/b'].forEach((path) => void offline.add(path)), /^every log directory is offline$/],
   ];
   for (const [spoil, expected] of cases) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
@@ -23,7 +23,7 @@ function setUp() {
   const reader = new MetadataReader(metadata, 1);
   const create = (name: string, states: readonly PartitionState[], config = new Map<string, string>(), tell = true) => {
     const topic = { id: randomUuid(random), name, isInternal: false, config: encodeTopicConfig(config) };
-    const needs = new MetadataNeeds();
+    const needs = new RequiredCapacity();
     needs.addTopic(topic, states);
     const segments = writer.reserve(needs);
     if (tell) for (const segment of segments) metadata.addSegment(segment);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalog.ts';
 import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
-import { type ExpositionFormat, pageOf } from '#engine/metrics/exposition.ts';
+import { type ExpositionFormat, renderFamilies } from '#engine/metrics/exposition.ts';
 import type { GroupLag } from '#engine/metrics/lag.ts';
 import type { MetricsSource } from '#engine/metrics/metrics-source.ts';
 import { renderMetrics } from '#engine/metrics/render-metrics.ts';
@@ -23,7 +23,7 @@ const facts = { io, cpuSeconds: 1.5, residentBytes: 1e8, openFiles: 20, maxOpenF
 const random = new SeededRandom(7);
 
 function render(source: MetricsSource, format: ExpositionFormat = 'text'): Scrape {
-  return new Scrape(pageOf(renderMetrics(source, facts, moment), format));
+  return new Scrape(renderFamilies(renderMetrics(source, facts, moment), format));
 }
 
 function groupLag(

@@ -22,7 +22,7 @@ function hexOf(write: (writer: Writer) => void): string {
   return Buffer.from(writer.toBytes()).toString('hex');
 }
 
-function fails(reason: ProtocolErrorReason, run: () => unknown): void {
+function assertFails(reason: ProtocolErrorReason, run: () => unknown): void {
   assert.throws(run, { name: 'ProtocolError', reason });
 }
 
@@ -36,21 +36,21 @@ test('an ignorable field is omitted from a version that lacks it', () => {
 
 test('a non-ignorable field that the version lacks is an error, unless it has its default value', () => {
   const forgotten = { forgottenTopicsData: [{ topic: 't' }] };
-  fails('field-not-in-version', () => encodeFetchRequest(new Writer(), forgotten, 6));
-  fails('field-not-in-version', () => encodeFetchRequest(new Writer(), { replicaState: { replicaId: 1 } }, 14));
-  fails('field-not-in-version', () => encodeFetchRequest(new Writer(), { replicaId: 1 }, 15));
+  assertFails('field-not-in-version', () => encodeFetchRequest(new Writer(), forgotten, 6));
+  assertFails('field-not-in-version', () => encodeFetchRequest(new Writer(), { replicaState: { replicaId: 1 } }, 14));
+  assertFails('field-not-in-version', () => encodeFetchRequest(new Writer(), { replicaId: 1 }, 15));
   const defaults = { forgottenTopicsData: [], replicaState: { replicaId: -1, replicaEpoch: -1n } };
   assert.equal(
     hexOf((w) => encodeFetchRequest(w, defaults, 6)),
     hexOf((w) => encodeFetchRequest(w, {}, 6)),
   );
   const elr = { eligibleLeaderReplicas: [1] };
-  fails('field-not-in-version', () => encodePartitionRecord(new Writer(), elr, 1));
+  assertFails('field-not-in-version', () => encodePartitionRecord(new Writer(), elr, 1));
 });
 
 test('unknown tagged fields cannot go into a version without tags', () => {
   const unknownTaggedFields = [{ tag: 5, data: Uint8Array.of(1) }];
-  fails('field-not-in-version', () => encodeFetchRequest(new Writer(), { unknownTaggedFields }, 11));
+  assertFails('field-not-in-version', () => encodeFetchRequest(new Writer(), { unknownTaggedFields }, 11));
 });
 
 test('a null needs a version that allows it', () => {
@@ -58,13 +58,13 @@ test('a null needs a version that allows it', () => {
     hexOf((w) => encodeMetadataRequest(w, { topics: null }, 1)),
     'ffffffff',
   );
-  fails('unexpected-null', () => encodeMetadataRequest(new Writer(), { topics: null }, 0));
+  assertFails('unexpected-null', () => encodeMetadataRequest(new Writer(), { topics: null }, 0));
 });
 
 test('unsupported versions are rejected when encoding and decoding', () => {
   for (const version of [3, 19, -1, Number.NaN, 4.5 + 15]) {
-    fails('unsupported-version', () => encodeFetchRequest(new Writer(), {}, version));
-    fails('unsupported-version', () => decodeFetchRequest(new Reader(new Uint8Array(99)), version));
+    assertFails('unsupported-version', () => encodeFetchRequest(new Writer(), {}, version));
+    assertFails('unsupported-version', () => decodeFetchRequest(new Reader(new Uint8Array(99)), version));
   }
 });
 
@@ -85,7 +85,7 @@ test('known and unknown tagged fields are written in tag order, and omitted if t
   assert.equal(decoded.unknownTaggedFields[0]!.tag, 2);
   assert.equal(hexOf((w) => encodeFetchRequest(w, {}, 15)).endsWith('00'), true);
   const clash = { unknownTaggedFields: [{ tag: 1, data: Uint8Array.of(1) }] };
-  fails('bad-tag', () => encodeFetchRequest(new Writer(), clash, 15));
+  assertFails('bad-tag', () => encodeFetchRequest(new Writer(), clash, 15));
 });
 
 test('a tagged field must have its declared length and be valid in the version', () => {
@@ -93,9 +93,9 @@ test('a tagged field must have its declared length and be valid in the version',
   const read = (tags: string, version = 12) =>
     decodeFetchRequest(new Reader(Buffer.from(flexible + tags, 'hex')), version);
   assert.equal(read('01' + '00' + '02' + '0263').clusterId, 'c');
-  fails('bad-tag', () => read('01' + '00' + '03' + '0263' + '00'));
-  fails('bad-tag', () => read('01' + '01' + '0d' + '00000007ffffffffffffffff00'));
-  fails('truncated', () => read('01' + '00' + '7f' + '0263'));
+  assertFails('bad-tag', () => read('01' + '00' + '03' + '0263' + '00'));
+  assertFails('bad-tag', () => read('01' + '01' + '0d' + '00000007ffffffffffffffff00'));
+  assertFails('truncated', () => read('01' + '00' + '7f' + '0263'));
 });
 
 test('tags are written in numeric order, regardless of field order', () => {
@@ -103,7 +103,7 @@ test('tags are written in numeric order, regardless of field order', () => {
   const hex = hexOf((w) => encodeTransactionLogValue(w, value, 1));
   assert.equal(hex.slice(-18), '02' + '02' + '02' + '0002' + '03' + '02' + '0004');
   assert.equal(decodeTransactionLogValue(new Reader(Buffer.from(hex, 'hex')), 1).nextProducerEpoch, 4);
-  fails('field-not-in-version', () => encodeTransactionLogValue(new Writer(), value, 0));
+  assertFails('field-not-in-version', () => encodeTransactionLogValue(new Writer(), value, 0));
 });
 
 test('a null struct in a tagged field is encoded as 0, as in Kafka', () => {

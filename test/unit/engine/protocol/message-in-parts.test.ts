@@ -36,7 +36,7 @@ test('a message whose lists are encoded in parts, even nested ones, equals one e
       const lists = new ListsInParts();
       const inParts = topics.map((one) => ({ ...one, partitions: lists.of(partsOf(one.partitions!, max)) }));
       const first = { ...message, topics: lists.of(partsOf(inParts, 2)) };
-      assert.equal(lists.areWhole, false);
+      assert.equal(lists.areComplete, false);
       const seen: object[] = [];
       const encoding = new MessageInParts(lists, (part) => seen.push(part)).encode(
         { encode: encodeMetadataResponse },
@@ -59,5 +59,5 @@ test('a list that fits in one part is complete, and no further part is requested
   const lists = new ListsInParts();
   assert.deepEqual(lists.of(partsOf([1, 2, 3], 3)), [1, 2, 3]);
   assert.deepEqual(lists.of(partsOf([], 3)), []);
-  assert.equal(lists.areWhole, true);
+  assert.equal(lists.areComplete, true);
 });

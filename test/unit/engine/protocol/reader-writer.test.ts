@@ -5,7 +5,7 @@ import { ProtocolError, type ProtocolErrorReason } from '../../../../engine/prot
 import { Reader, readInt8, readInt32 } from '../../../../engine/protocol/reader.ts';
 import { splicedFromBytes, Writer, writeInt32 } from '../../../../engine/protocol/writer.ts';
 
-function fails(reason: ProtocolErrorReason, run: () => unknown): void {
+function assertFails(reason: ProtocolErrorReason, run: () => unknown): void {
   assert.throws(run, (error) => error instanceof ProtocolError && error.reason === reason, reason);
 }
 
@@ -46,12 +46,12 @@ test('integers round-trip at their limits in shared memory', () => {
   assert.equal(r.float64(), -0.1);
   assert.equal(r.bool(), true);
   r.expectEnd();
-  fails('truncated', () => r.int8());
+  assertFails('truncated', () => r.int8());
 });
 
 test('an int64 beyond 2^53 is refused as a number, or clamped', () => {
   const bytes = bytesOf((w) => w.int64(-(2n ** 60n)));
-  fails('out-of-range', () => new Reader(bytes).int64Number());
+  assertFails('out-of-range', () => new Reader(bytes).int64Number());
   assert.equal(new Reader(bytes).int64Clamped(), Number.MIN_SAFE_INTEGER);
 });
 
@@ -64,10 +64,10 @@ test('varints round-trip at their limits, and overlong or truncated ones are rej
   for (const value of [0n, -1n, 2n ** 63n - 1n, -(2n ** 63n)]) {
     assert.equal(new Reader(bytesOf((w) => w.varlong(value))).varlong(), value);
   }
-  fails('bad-varint', () => new Reader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x10)).uvarint());
-  fails('bad-varint', () => new Reader(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x00)).uvarint());
-  fails('truncated', () => new Reader(Uint8Array.of(0xff, 0xff)).uvarint());
-  fails('bad-varint', () => new Reader(new Uint8Array(10).fill(0xff)).varlong());
+  assertFails('bad-varint', () => new Reader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x10)).uvarint());
+  assertFails('bad-varint', () => new Reader(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x00)).uvarint());
+  assertFails('truncated', () => new Reader(Uint8Array.of(0xff, 0xff)).uvarint());
+  assertFails('bad-varint', () => new Reader(new Uint8Array(10).fill(0xff)).varlong());
 });
 
 test('null is encoded as -1 in non-compact types and as 0 in compact types', () => {
@@ -92,27 +92,27 @@ test('null is encoded as -1 in non-compact types and as 0 in compact types', () 
     assert.equal(r.nullableBytes(compact)!.length, 0);
     assert.deepEqual(r.nullableList(readInt32, 0, compact, 4), []);
     r.expectEnd();
-    fails('unexpected-null', () => new Reader(bytes).string(compact));
-    fails('unexpected-null', () => new Reader(bytes, compact ? 1 : 2).bytes(compact));
-    fails('unexpected-null', () => new Reader(bytes, compact ? 2 : 6).list(readInt32, 0, compact, 4));
+    assertFails('unexpected-null', () => new Reader(bytes).string(compact));
+    assertFails('unexpected-null', () => new Reader(bytes, compact ? 1 : 2).bytes(compact));
+    assertFails('unexpected-null', () => new Reader(bytes, compact ? 2 : 6).list(readInt32, 0, compact, 4));
   }
   const w = new Writer();
-  fails('unexpected-null', () => w.string(null, true));
-  fails('unexpected-null', () => w.bytes(null, false));
-  fails('unexpected-null', () => w.records(null, false));
-  fails('unexpected-null', () => w.list(null, writeInt32, 0, true));
+  assertFails('unexpected-null', () => w.string(null, true));
+  assertFails('unexpected-null', () => w.bytes(null, false));
+  assertFails('unexpected-null', () => w.records(null, false));
+  assertFails('unexpected-null', () => w.list(null, writeInt32, 0, true));
 });
 
 test('lengths beyond the buffer, and string lengths beyond an int16, are rejected', () => {
-  fails('truncated', () => new Reader(Uint8Array.of(0, 5, 65)).string(false));
-  fails('truncated', () => new Reader(Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 1)).bytes(false));
-  fails('truncated', () => new Reader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 1)).bytes(true));
+  assertFails('truncated', () => new Reader(Uint8Array.of(0, 5, 65)).string(false));
+  assertFails('truncated', () => new Reader(Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 1)).bytes(false));
+  assertFails('truncated', () => new Reader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 1)).bytes(true));
   const long = bytesOf((w) => {
     w.uvarint(0x8001);
     w.raw(new Uint8Array(0x8000).fill(65));
   });
-  fails('bad-length', () => new Reader(long).string(true));
-  fails('bad-length', () => new Writer().string('é'.repeat(0x4000), false));
+  assertFails('bad-length', () => new Reader(long).string(true));
+  assertFails('bad-length', () => new Writer().string('é'.repeat(0x4000), false));
   assert.equal(new Reader(bytesOf((w) => w.string('a'.repeat(0x7fff), false))).string(false).length, 0x7fff);
 });
 
@@ -127,7 +127,7 @@ test('a claimed count of 2^31 - 1 is refused before anything is allocated', () =
       elements++;
       return readInt8(reader);
     };
-    fails('count-too-large', () => new Reader(bytes).list(count, 0, index === 1, 1));
+    assertFails('count-too-large', () => new Reader(bytes).list(count, 0, index === 1, 1));
     assert.equal(elements, 0);
   }
 });
@@ -145,11 +145,11 @@ test('the elements of an array and of a message are limited, unknown tagged fiel
     return r.list(readInt8, 0, false, 1).length;
   };
   assert.equal(readArray(), arrayElements);
-  fails('count-too-large', () => new Reader(claim(arrayElements + 1)).list(readInt8, 0, false, 1));
+  assertFails('count-too-large', () => new Reader(claim(arrayElements + 1)).list(readInt8, 0, false, 1));
   claim(arrayElements);
   for (let read = 2 * arrayElements; read <= elements; read += arrayElements) readArray();
-  fails('count-too-large', readArray);
-  fails('count-too-large', () => r.unknownTag([], 1, r.position));
+  assertFails('count-too-large', readArray);
+  assertFails('count-too-large', () => r.unknownTag([], 1, r.position));
   r.reset(claim(1)).list(readInt8, 0, false, 1);
   assert.deepEqual(r.unknownTag([], 1, r.position + 2), [{ tag: 1, data: new Uint8Array(2) }]);
 });
@@ -163,20 +163,20 @@ test('more tagged fields than Apache Kafka allows are rejected, whether or not t
   const max = section(messageLimits.taggedFields);
   const more = section(messageLimits.taggedFields + 1);
   assert.equal(new Reader(max).unknownTags().length, messageLimits.taggedFields);
-  fails('count-too-large', () => new Reader(more).unknownTags());
+  assertFails('count-too-large', () => new Reader(more).unknownTags());
   const r = new Reader(max);
   r.skipTags();
   r.expectEnd();
-  fails('count-too-large', () => new Reader(more).skipTags());
+  assertFails('count-too-large', () => new Reader(more).skipTags());
 });
 
 test('reads stop at the given end, not at the end of the buffer', () => {
   const r = new Reader(new Uint8Array(100), 10, 14);
   assert.equal(r.remaining, 4);
-  fails('truncated', () => r.int64());
+  assertFails('truncated', () => r.int64());
   assert.equal(r.int32(), 0);
-  fails('truncated', () => r.bool());
-  fails('trailing-bytes', () => r.reset(new Uint8Array(3)).expectEnd());
+  assertFails('truncated', () => r.bool());
+  assertFails('trailing-bytes', () => r.reset(new Uint8Array(3)).expectEnd());
   assert.equal(new Reader(new Uint8Array(2), 0, 99).remaining, 2);
 });
 
@@ -203,7 +203,7 @@ test('long records are spliced in by reference, short ones copied', () => {
   assert.equal(r.remaining, 600);
   writer.patchInt32(writer.sizeBytes - 4, 5);
   assert.equal(writer.segments()[2]!.at(-1), 5);
-  fails('out-of-range', () => writer.patchInt32(writer.sizeBytes, 1));
+  assertFails('out-of-range', () => writer.patchInt32(writer.sizeBytes, 1));
 });
 
 test('a tagged field of any length gets the correct size, even after spliced bytes', () => {
@@ -225,9 +225,9 @@ test('a tagged field of any length gets the correct size, even after spliced byt
 
 test('unknown tagged fields are written in tag order', () => {
   const field = (tag: number) => ({ tag, data: Uint8Array.of(tag) });
-  fails('bad-tag', () => new Writer().unknownTags([field(3), field(2)]));
-  fails('bad-tag', () => new Writer().unknownTags([field(3), field(3)]));
-  fails('bad-tag', () => new Writer().unknownTagsBelow([field(1)], 0, 1, Number.POSITIVE_INFINITY));
+  assertFails('bad-tag', () => new Writer().unknownTags([field(3), field(2)]));
+  assertFails('bad-tag', () => new Writer().unknownTags([field(3), field(3)]));
+  assertFails('bad-tag', () => new Writer().unknownTagsBelow([field(1)], 0, 1, Number.POSITIVE_INFINITY));
   const writer = new Writer();
   assert.equal(writer.unknownTagsBelow([field(1), field(4)], 0, 0, 3), 1);
 });

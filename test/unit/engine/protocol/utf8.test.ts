@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeRepeated, decodeUtf8, encodeUtf8, utf8Bytes } from '../../../../engine/protocol/utf8.ts';
+import { decodeInterned, decodeUtf8, encodeUtf8, utf8Bytes } from '../../../../engine/protocol/utf8.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
 const encode = (text: string): Uint8Array => {
@@ -54,7 +54,7 @@ test('a repeated text is decoded like any other, whatever was decoded before', (
   fc.assert(
     fc.property(texts, (all) => {
       for (const bytes of [...all, ...all]) {
-        assert.equal(decodeRepeated(bytes, 0, bytes.length), decodeUtf8(bytes, 0, bytes.length));
+        assert.equal(decodeInterned(bytes, 0, bytes.length), decodeUtf8(bytes, 0, bytes.length));
       }
     }),
   );

@@ -43,12 +43,17 @@ class Power {
   }
 }
 
-interface Promised {
+interface DurableState {
   committed: Map<string, string>;
   ledEpochs: Set<number>;
 }
 
-async function live(disk: SimulatedDisk, power: Power, tag: string, promised: Promised): Promise<void> {
+async function runUntilPowerLoss(
+  disk: SimulatedDisk,
+  power: Power,
+  tag: string,
+  promised: DurableState,
+): Promise<void> {
   const opening = openNode(disk, {
     staticVoters: voters,
     segmentBytes: 600,
@@ -74,7 +79,7 @@ async function live(disk: SimulatedDisk, power: Power, tag: string, promised: Pr
 /** Acts as the driver's caller for one turn. @returns the number of appends. */
 function act(
   { listener, driver, clock, failures }: TestNode,
-  promised: Promised,
+  promised: DurableState,
   tag: string,
   written: number,
 ): number {
@@ -91,7 +96,7 @@ function act(
   return 1;
 }
 
-async function survive(disk: SimulatedDisk, promised: Promised): Promise<void> {
+async function assertRecovers(disk: SimulatedDisk, promised: DurableState): Promise<void> {
   const node = await openNode(disk, { staticVoters: voters });
   await node.driver.start();
   await until(node, () => node.listener.leads !== null);
@@ -109,15 +114,15 @@ test('a power failure at any operation, twice in a row, loses nothing that was c
   let snapshots = 0;
   for (let failAt = 1; failAt <= 150; failAt++) {
     const random = new SeededRandom(failAt);
-    const promised: Promised = { committed: new Map(), ledEpochs: new Set() };
+    const promised: DurableState = { committed: new Map(), ledEpochs: new Set() };
     const power = new Power(failAt);
     const disk = new SimulatedDisk({ defer: power.defer });
-    await live(disk, power, `first, power failure at ${failAt}`, promised);
+    await runUntilPowerLoss(disk, power, `first, power failure at ${failAt}`, promised);
     const again = new Power(1 + random.below(60));
     const second = disk.crash({ random }, { defer: again.defer });
-    await live(second, again, `second, power failure at ${failAt}`, promised);
+    await runUntilPowerLoss(second, again, `second, power failure at ${failAt}`, promised);
     const last = second.crash({ random });
-    await survive(last, promised);
+    await assertRecovers(last, promised);
     committed += promised.committed.size;
     if (Object.keys(last.contents()).some((name) => name.endsWith('.checkpoint'))) snapshots++;
   }

@@ -106,7 +106,7 @@ export interface ClusterOptions {
   readonly note?: (line: string) => void;
 }
 
-interface Flight {
+interface InFlightMessage {
   readonly atMs: number;
   readonly sequence: number;
   readonly deliver: () => void;
@@ -339,7 +339,7 @@ export class Cluster {
   showFetches = false;
   readonly onHighWatermark: (node: Node, offset: number) => void;
   readonly onLeader: (id: number, epoch: number) => void;
-  #flights: Flight[] = [];
+  #inFlight: InFlightMessage[] = [];
   #sequence = 0;
   #requestId = 1;
   readonly #waiting = new Map<number, { from: number; incarnation: number; correlation: number; kind: string }>();
@@ -374,11 +374,13 @@ export class Cluster {
   sendRequest(from: Node, correlation: number, to: number, request: RaftRequest): void {
     this.#show(from.id, to, request, undefined);
     const { incarnation } = from;
-    this.#fly(() => {
+    this.#scheduleDelivery(() => {
       const node = this.nodes.get(to < -1 ? this.options.voters[-2 - to]! : to);
       if (node !== undefined && this.isCut(from.id, node.id)) return;
       if (node === undefined || node.raft === null) {
-        this.#fly(() => from.incarnation === incarnation && from.step({ type: 'no-response', correlation }));
+        this.#scheduleDelivery(
+          () => from.incarnation === incarnation && from.step({ type: 'no-response', correlation }),
+        );
         return;
       }
       const id = this.#requestId++;
@@ -394,7 +396,7 @@ export class Cluster {
     const respondedBy = asked.kind.endsWith('-voter') ? 'change-voters' : asked.kind;
     assert.equal(respondedBy, response.kind);
     this.#show(from.id, asked.from, undefined, response);
-    this.#fly(() => {
+    this.#scheduleDelivery(() => {
       const node = this.node(asked.from);
       if (this.isCut(from.id, asked.from) || node.incarnation !== asked.incarnation) return;
       node.step({ type: 'response', correlation: asked.correlation, response });
@@ -405,7 +407,7 @@ export class Cluster {
     const endMs = this.nowMs + ms;
     for (let turns = 0; ; turns++) {
       assert(turns < 100_000, 'time stands still');
-      const flight = this.#flights.reduce<Flight | null>(
+      const flight = this.#inFlight.reduce<InFlightMessage | null>(
         (first, each) =>
           first === null || each.atMs < first.atMs || (each.atMs === first.atMs && each.sequence < first.sequence)
             ? each
@@ -425,7 +427,7 @@ export class Cluster {
       if (atMs > endMs) break;
       this.nowMs = Math.max(this.nowMs, atMs);
       if (flight !== null && flight.atMs <= wakeMs) {
-        this.#flights.splice(this.#flights.indexOf(flight), 1);
+        this.#inFlight.splice(this.#inFlight.indexOf(flight), 1);
         flight.deliver();
       } else sleeper?.step({ type: 'tick' });
     }
@@ -434,21 +436,21 @@ export class Cluster {
 
   /** Runs `deliver` after the network latency. */
   later(deliver: () => void): void {
-    this.#fly(deliver);
+    this.#scheduleDelivery(deliver);
   }
 
-  #fly(deliver: () => void): void {
-    this.#flights.push({ atMs: this.nowMs + (this.options.latencyMs?.() ?? 1), sequence: this.#sequence++, deliver });
+  #scheduleDelivery(deliver: () => void): void {
+    this.#inFlight.push({ atMs: this.nowMs + (this.options.latencyMs?.() ?? 1), sequence: this.#sequence++, deliver });
   }
 
   #show(from: number, to: number, request: RaftRequest | undefined, response: RaftResponse | undefined): void {
     const kind = request?.kind ?? response?.kind;
-    if (this.options.note === undefined || (kind === 'fetch' && !this.showFetches && !isNews(response))) return;
+    if (this.options.note === undefined || (kind === 'fetch' && !this.showFetches && !isNotableFetch(response))) return;
     this.note(`${from} → ${to} ${request === undefined ? describeResponse(response!) : describeRequest(request)}`);
   }
 }
 
-function isNews(response: RaftResponse | undefined): boolean {
+function isNotableFetch(response: RaftResponse | undefined): boolean {
   return response?.kind === 'fetch' && (response.diverging !== null || response.snapshot !== null);
 }
 

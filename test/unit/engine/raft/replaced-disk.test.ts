@@ -29,7 +29,7 @@ test('a voter that came back with another disk is notified of the leader periodi
 });
 
 /** Whether the committed voter set has every node with its current directory. */
-function isWhole(cluster: Cluster): boolean {
+function isHealthy(cluster: Cluster): boolean {
   const leader = [...cluster.nodes.values()].find(({ raft }) => raft?.canAppend === true);
   if (leader?.raft?.highWatermark !== leader?.log.end().offset) return false;
   const voters = leader?.raft?.voters ?? [];
@@ -57,7 +57,7 @@ function disturb(cluster: Cluster, random: ReturnType<typeof seededRandom>, turn
       return;
     case 5:
       // Replace one disk at a time, as an administrator would.
-      if (!isWhole(cluster)) return;
+      if (!isHealthy(cluster)) return;
       node.replaceDisk();
       node.start();
       return;
@@ -89,7 +89,7 @@ function run(seed: number): number {
   cluster.cuts.clear();
   for (const node of nodes) if (node.raft === null) node.start();
   cluster.advance(60_000);
-  assert.ok(isWhole(cluster), 'every node is a voter again');
+  assert.ok(isHealthy(cluster), 'every node is a voter again');
   const leader = nodes.find(({ raft }) => raft?.canAppend === true)!;
   for (const node of nodes) assert.equal(node.highWatermark, leader.log.end().offset, `node ${node.id} lags`);
   return nodes.reduce((sum, { disks }) => sum + disks - 1, 0);

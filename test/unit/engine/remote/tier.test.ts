@@ -33,7 +33,7 @@ async function atEveryCrashPoint(
       if (world.fate === 'kept' && round < 3) await world.assertNothingLost();
     }
     if (world.fate === 'kept') await world.assertNothingLost();
-    world.assertTidy();
+    world.assertNoLeftovers();
     check(world);
     if (world.stepCount <= world.diesAtStep) return step;
   }
@@ -184,7 +184,7 @@ test('a segment covered by another is deleted, and a log start offset below the 
   world.logStartOffset = 0;
   await world.run(1);
   assert.equal(world.logStartOffset, 10);
-  world.assertTidy();
+  world.assertNoLeftovers();
 });
 
 test('a leader that is deposed during an upload rolls it back', async () => {
@@ -196,7 +196,7 @@ test('a leader that is deposed during an upload rolls it back', async () => {
   world.seal(10);
   await world.run(1);
   assert.deepEqual([world.ranges, world.onDisk.length, world.tier.report().total.copyErrors], [['0-9'], 1, 0]);
-  world.assertTidy();
+  world.assertNoLeftovers();
 });
 
 for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forget'] satisfies BucketFault[]) {
@@ -220,7 +220,7 @@ for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forge
     await world.run(1);
     assert.deepEqual([world.onDisk, world.tier.report().problems], [[], []]);
     await world.assertNothingLost();
-    world.assertTidy();
+    world.assertNoLeftovers();
   });
 }
 
@@ -251,7 +251,7 @@ test('a bucket that refuses to delete does not stop the uploads', async () => {
   );
   world.bucket.fault = () => null;
   await world.run(1);
-  world.assertTidy();
+  world.assertNoLeftovers();
 });
 
 test('a borrowed segment leaves the catalog, and its objects stay', async () => {
@@ -262,7 +262,7 @@ test('a borrowed segment leaves the catalog, and its objects stay', async () => 
   await world.topic.append(0, finishedEvents(borrowed).map(encodeRemoteEvent));
   await world.run(1);
   assert.equal(world.tier.parts.metadata.partition(borrowed)?.segments.length, 1);
-  world.fateOfOthers = 'deleted';
+  world.statusOfOthers = 'deleted';
   await world.run(settleRounds);
   assert.equal(world.tier.parts.metadata.partition(borrowed), undefined);
   await world.assertNothingLost();

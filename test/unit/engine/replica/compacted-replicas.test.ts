@@ -11,7 +11,7 @@ const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? 8);
 const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 
 /** Three replicas of a compacted log, each cleaned on its own schedule, while nodes die and leaders change. */
-class Life {
+class Scenario {
   readonly cluster: ReplicaCluster;
   /** The latest acknowledged offset of each key. */
   readonly newest = new Map<string, number>();
@@ -126,7 +126,7 @@ function newestOf(batches: readonly Uint8Array[]): Record<string, ModelRecord> {
   return Object.fromEntries(recordsIn(batches).map((record) => [record.key, record]));
 }
 
-async function live(seed: number): Promise<void> {
+async function runScenario(seed: number): Promise<void> {
   const cluster = await ReplicaCluster.start({
     seed,
     partitions: 1,
@@ -144,7 +144,7 @@ async function live(seed: number): Promise<void> {
     directories: 1 + (seed % 2),
     diskMs: [0, 5, 30][seed % 3]!,
   });
-  const life = new Life(cluster);
+  const life = new Scenario(cluster);
   for (let step = 0; step < 80; step++) await life.step();
   await life.check();
 }
@@ -152,7 +152,7 @@ async function live(seed: number): Promise<void> {
 test('replicas of a compacted log that are cleaned at different times stay the same', async () => {
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     try {
-      await live(seed);
+      await runScenario(seed);
     } catch (error) {
       throw new Error(`MILLRACE_REPLICATION_SEED=${seed} MILLRACE_REPLICATION_SEEDS=1`, { cause: error });
     }

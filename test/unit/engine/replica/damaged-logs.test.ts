@@ -9,7 +9,7 @@ const directory = `${clusterTopic}-0`;
 const recordCount = 6;
 
 /** Each batch has a segment of its own. */
-async function filled(nodes: number): Promise<ReplicaCluster> {
+async function clusterWithRecords(nodes: number): Promise<ReplicaCluster> {
   const cluster = await ReplicaCluster.start({
     nodes,
     partitions: 1,
@@ -24,8 +24,8 @@ async function filled(nodes: number): Promise<ReplicaCluster> {
   return cluster;
 }
 
-async function asleep(nodes: number): Promise<ReplicaCluster> {
-  const cluster = await filled(nodes);
+async function sleepingCluster(nodes: number): Promise<ReplicaCluster> {
+  const cluster = await clusterWithRecords(nodes);
   await cluster.until(() => [...cluster.nodes.values()].every((node) => !node.isOpen(clusterTopic, 0)), 'all sleep');
   await cluster.nodes.get(1)!.writeCheckpoints();
   return cluster;
@@ -45,7 +45,7 @@ const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in th
 
 for (const [what, at] of Object.entries(removals)) {
   test(`a sleeping leader that has lost ${what} rejects appends, and is re-replicated from the next leader`, async () => {
-    const cluster = await asleep(3);
+    const cluster = await sleepingCluster(3);
     await remove(cluster, segmentsOn(cluster, 1)[at] ?? directory);
     assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
     cluster.controller.fence(1);
@@ -58,7 +58,7 @@ for (const [what, at] of Object.entries(removals)) {
 }
 
 test('a directory removed while its broker is down is detected as lost after the restart', async () => {
-  const cluster = await asleep(3);
+  const cluster = await sleepingCluster(3);
   cluster.kill(1);
   await remove(cluster, directory);
   await cluster.restart(1);
@@ -67,7 +67,7 @@ test('a directory removed while its broker is down is detected as lost after the
 });
 
 test('a replica that is reassigned away and back does not inherit the checkpoints of its old log', async () => {
-  const cluster = await asleep(3);
+  const cluster = await sleepingCluster(3);
   await cluster.nodes.get(2)!.writeCheckpoints();
   const reassign = (replicas: number[]): void => {
     cluster.controller.reassign(cluster.controller.topics[0]!, 0, replicas);
@@ -87,7 +87,7 @@ test('a replica that is reassigned away and back does not inherit the checkpoint
 });
 
 test('the only replica stays offline after a loss, until a restart accepts it', async () => {
-  const cluster = await asleep(1);
+  const cluster = await sleepingCluster(1);
   for (const path of segmentsOn(cluster, 1).slice(-2)) await remove(cluster, path);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
   await cluster.nodes.get(1)!.writeCheckpoints();
@@ -102,7 +102,7 @@ test('the only replica stays offline after a loss, until a restart accepts it', 
 });
 
 test('followers keep committed records that their leader has silently lost, even if it shrinks the ISR', async () => {
-  const cluster = await filled(3);
+  const cluster = await clusterWithRecords(3);
   const logOn = (id: number) => cluster.nodes.get(id)!.partition(clusterTopic, 0).log;
   await cluster.until(
     () => [2, 3].every((id) => logOn(id).highWatermark === recordCount),

@@ -6,7 +6,7 @@ import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { Append } from '#engine/replica/append.ts';
-import { diskRejects, diskRejectsBytes, followerLacksRoom } from '#engine/replica/disk-admission.ts';
+import { diskRejects, diskRejectsBytes, followerLacksSpace } from '#engine/replica/disk-admission.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
 
@@ -23,7 +23,7 @@ test('the metadata of tiered storage and mirrors is written after followers have
   for (const topic of ['t', remoteMetadataTopic, mirrorStateTopic]) {
     const replica = replicaOf(topic, 127);
     assert.equal(diskRejectsBytes(replica, 100), topic === 't');
-    for (const isInIsr of [true, false]) assert.equal(followerLacksRoom(replica, isInIsr, 100), topic === 't');
+    for (const isInIsr of [true, false]) assert.equal(followerLacksSpace(replica, isInIsr, 100), topic === 't');
     assert.ok(diskRejectsBytes(replicaOf(topic, 63), 100));
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { identityOf } from '#engine/replica/partition-identity.ts';
 import { appendTo, logFixture, openTestLog, testTopicId } from '../../../support/worlds/log-fixture.ts';
@@ -36,7 +36,7 @@ test('a restarted shard removes the log of a replica that this node no longer ha
   const { group, shard, runtime, row, publishLog, files } = await successor();
   publishLog();
   const elsewhere = partitionState({ leader: 2, replicas: [2], isr: [2], directories: [firstDirectory] });
-  const needs = new MetadataNeeds();
+  const needs = new RequiredCapacity();
   needs.addUpdate(elsewhere);
   shard.addSegments(group.metadata.reserve(needs));
   group.metadata.updatePartition(row, elsewhere, 1);

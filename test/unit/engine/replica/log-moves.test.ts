@@ -122,12 +122,12 @@ test('a corrupt batch pauses the move while the log keeps serving, and the move 
   await send(3);
   const before = await batches();
   const path = `d${source}/${clusterTopic}-0/${offsetFileName(0, fileSuffix.log)}`;
-  cluster.turnBit(1, path, 700);
+  cluster.flipBit(1, path, 700);
   await begin();
   await cluster.run(2 * moveLimits.retryMs + 1000);
   assert.deepEqual([partition().logDirectory, logged('could not be read').length], [source, 3]);
   await send(1);
-  cluster.turnBit(1, path, 700);
+  cluster.flipBit(1, path, 700);
   await moved();
   assert.deepEqual((await batches()).slice(0, -1), before);
 });

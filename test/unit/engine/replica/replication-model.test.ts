@@ -5,7 +5,7 @@ import { batchBaseOffset, batchMaxTimestamp, batchRecordCount } from '#engine/pr
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
-import { InsistentProducer } from './retrying-producer.ts';
+import { RetryingProducer } from './retrying-producer.ts';
 
 /**
  * Three nodes on slow disks go through random faults: kills, network partitions, leader changes and checkpoints in
@@ -25,9 +25,9 @@ interface Acknowledged {
   readonly mark: number;
 }
 
-class Life {
+class Scenario {
   readonly cluster: ReplicaCluster;
-  readonly producers: readonly InsistentProducer[];
+  readonly producers: readonly RetryingProducer[];
   readonly acknowledged: Acknowledged[] = [];
   readonly dead = new Set<number>();
   produced = 0;
@@ -42,7 +42,7 @@ class Life {
     this.cluster = cluster;
     this.hasFailures = hasFailures;
     const nextTimestampMs = (): number => firstMark + ++this.produced;
-    this.producers = Array.from({ length: partitions }, (_, at) => new InsistentProducer(cluster, at, nextTimestampMs));
+    this.producers = Array.from({ length: partitions }, (_, at) => new RetryingProducer(cluster, at, nextTimestampMs));
   }
 
   /** Produces to the current leader or, like a client with stale metadata, to a random node. */
@@ -177,7 +177,7 @@ class Life {
     const { nodes } = cluster;
     for (let partition = 0; partition < partitions; partition++) {
       const logs = [...nodes.values()].map((node) => node.partition(clusterTopic, partition).log);
-      const contents = await cluster.finish(Promise.all(logs.map(everything)));
+      const contents = await cluster.finish(Promise.all(logs.map(readWholeLog)));
       for (const log of logs)
         assert.deepEqual(lastBatches(log), lastBatches(logs[0]!), 'producers as replicas know them');
       for (const bytes of contents) assert.ok(bytes.equals(contents[0]!), `logs of partition ${partition} differ`);
@@ -205,7 +205,7 @@ function lastBatches({ producers }: PartitionLog): Record<string, readonly numbe
   return Object.fromEntries(entries);
 }
 
-async function everything(log: PartitionLog): Promise<Buffer> {
+async function readWholeLog(log: PartitionLog): Promise<Buffer> {
   const pieces: Uint8Array[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
     const read = await readFrom(log, offset);
@@ -216,7 +216,7 @@ async function everything(log: PartitionLog): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-async function live(seed: number, directories: number): Promise<Life> {
+async function runScenario(seed: number, directories: number): Promise<Scenario> {
   const properties = new Map([
     ['replica.lag.time.max.ms', '1000'],
     ['replica.fetch.backoff.ms', '50'],
@@ -239,18 +239,18 @@ async function live(seed: number, directories: number): Promise<Life> {
     diskMs: [0, 5, 30][seed % 3]!,
   };
   const cluster = await ReplicaCluster.start(options);
-  const life = new Life(cluster, directories > 1 && seed % 2 === 0);
+  const life = new Scenario(cluster, directories > 1 && seed % 2 === 0);
   for (let step = 0; step < steps; step++) await life.step();
   await life.heal();
   await life.check();
   return life;
 }
 
-async function liveAll(directories: number): Promise<Life[]> {
-  const lives: Life[] = [];
+async function runScenarios(directories: number): Promise<Scenario[]> {
+  const lives: Scenario[] = [];
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     try {
-      lives.push(await live(seed, directories));
+      lives.push(await runScenario(seed, directories));
     } catch (error) {
       throw new Error(`MILLRACE_REPLICATION_SEED=${seed} MILLRACE_REPLICATION_SEEDS=1`, { cause: error });
     }
@@ -261,11 +261,11 @@ async function liveAll(directories: number): Promise<Life[]> {
 }
 
 test('no acknowledged record is lost, and logs agree, whatever happens to nodes and links', async () => {
-  await liveAll(1);
+  await runScenarios(1);
 });
 
 test('no acknowledged record is lost during log moves and directory failures', async () => {
-  const lives = await liveAll(2);
+  const lives = await runScenarios(2);
   const moves = lives.reduce((sum, life) => sum + life.moves, 0);
   assert.ok(moves > seeds, `only ${moves} moves`);
   const failures = lives.reduce((sum, life) => sum + life.failures, 0);

@@ -14,7 +14,7 @@ const retriable: ReadonlySet<number> = new Set([
  * An idempotent producer: one batch at a time, sent to the current leader until it is acknowledged. Every other
  * response is a failure.
  */
-export class InsistentProducer {
+export class RetryingProducer {
   isStopping = false;
   /** Set once the producer has stopped and all its batches are acknowledged. */
   isDone = false;

@@ -19,7 +19,7 @@ function fixture() {
   const memory = SchemaIds.allocate();
   const ids = new SchemaIds(memory);
   ids.add('topic-value', 1);
-  ids.finishReading();
+  ids.markLoaded();
   const clock = new SteppedClock();
   const staged: number[] = [];
   const refused: number[] = [];

@@ -229,7 +229,7 @@ function isAtStartOfPage(mark: Uint8Array): boolean {
   try {
     for (const [, from, to] of readFileSync('/proc/self/maps', 'utf8').matchAll(/^(\w+)-(\w+) rw/gm)) {
       for (let at = Number.parseInt(from!, 16); at < Number.parseInt(to!, 16); at += 4096) {
-        if (readIfThere(memory, page, at) && Buffer.compare(page, mark) === 0) return true;
+        if (tryRead(memory, page, at) && Buffer.compare(page, mark) === 0) return true;
       }
     }
     return false;
@@ -239,7 +239,7 @@ function isAtStartOfPage(mark: Uint8Array): boolean {
 }
 
 /** Other threads may unmap memory during the search. */
-function readIfThere(memory: number, into: Uint8Array, at: number): boolean {
+function tryRead(memory: number, into: Uint8Array, at: number): boolean {
   try {
     return readSync(memory, into, 0, into.length, at) === into.length;
   } catch (error) {

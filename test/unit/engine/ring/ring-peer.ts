@@ -60,7 +60,7 @@ class RingPeer {
   private readonly random: SeededRandom;
   private readonly before: ArenaStats;
   private sent = 0;
-  private saidDone = false;
+  private hasSentDone = false;
   private peerDone = false;
   private readonly counts = { completed: 0, checked: 0, outOfOrder: 0, damaged: 0, sleeps: 0, wakeups: 0 };
 
@@ -87,7 +87,7 @@ class RingPeer {
     let busy = this.drain();
     busy = this.send() || busy;
     const left = !this.returns.flush(this.sender);
-    this.sayDone();
+    this.sendDone();
     if (this.sender.publish()) ringDoorbell(this.bells, this.peer);
     if (this.finished()) {
       this.port.postMessage(this.result());
@@ -173,16 +173,16 @@ class RingPeer {
     return some || (this.sent < this.setup.requests && this.sender.credits.outstanding < this.setup.credits);
   }
 
-  private sayDone(): void {
-    if (this.saidDone || this.sent < this.setup.requests || this.sender.credits.outstanding > 0) return;
+  private sendDone(): void {
+    if (this.hasSentDone || this.sent < this.setup.requests || this.sender.credits.outstanding > 0) return;
     const at = this.sender.reserveControl();
     if (at < 0) return;
     this.sender.words[at + descriptorWord.kind] = kind.done;
-    this.saidDone = true;
+    this.hasSentDone = true;
   }
 
   private finished(): boolean {
-    return this.saidDone && this.peerDone && this.returns.pending === 0 && this.arena.stats().liveChunks === 0;
+    return this.hasSentDone && this.peerDone && this.returns.pending === 0 && this.arena.stats().liveChunks === 0;
   }
 
   private result(): RingPeerResult {

@@ -6,7 +6,7 @@ import { createDoorbells, ringDoorbell } from '#engine/ring/doorbell.ts';
 import { Sleeper } from '#engine/ring/wait.ts';
 
 /** A pending wait does not keep the event loop alive; an open port does. */
-async function rung(start: (onRing: () => void) => void): Promise<void> {
+async function untilRung(start: (onRing: () => void) => void): Promise<void> {
   const { port1, port2 } = new MessageChannel();
   const ring = once(port2, 'message');
   start(() => port1.postMessage('rung'));
@@ -17,7 +17,7 @@ async function rung(start: (onRing: () => void) => void): Promise<void> {
 test('only a sleeping thread is woken, and only once', async () => {
   const doorbells = createDoorbells(3);
   const words = new Int32Array(doorbells);
-  await rung((onRing) => {
+  await untilRung((onRing) => {
     const sleeper = new Sleeper(doorbells, 1, onRing);
     assert.equal(ringDoorbell(words, 1), false, 'awake');
     sleeper.prepareToSleep();
@@ -41,7 +41,7 @@ test('turns started by other events reuse the pending wait, which still wakes th
   const doorbells = createDoorbells(1);
   const words = new Int32Array(doorbells);
   let rings = 0;
-  await rung((onRing) => {
+  await untilRung((onRing) => {
     const sleeper = new Sleeper(doorbells, 0, () => {
       rings++;
       onRing();

@@ -40,7 +40,7 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { TierWorld } from '../../../support/worlds/tier-world.ts';
-import { TierStage } from '../remote/read/tier-fixture.ts';
+import { TierFixture } from '../remote/read/tier-fixture.ts';
 
 const dynamicKeys = [...brokerKeys.values(), ...dynamicOnlyBrokerKeys.values()].filter(
   ({ mode }) => mode !== 'read-only',
@@ -61,7 +61,7 @@ const candidates = [
 ];
 
 /** An acceptable value that is not the default. */
-function another(key: ConfigKey): string {
+function otherValue(key: ConfigKey): string {
   const usual = key.defaultValue === undefined ? null : valueToString(key.defaultValue, key.type);
   const found = candidates.find((text) => text !== usual && valueError(key, text) === null);
   assert.ok(found !== undefined, `no other value for ${key.name}`);
@@ -69,7 +69,7 @@ function another(key: ConfigKey): string {
 }
 
 /** Records which keys are read. */
-class AskedValues extends ConfigValues {
+class RecordingValues extends ConfigValues {
   readonly asked: Set<string>;
 
   constructor(values: ConfigValues, asked: Set<string>) {
@@ -84,14 +84,14 @@ class AskedValues extends ConfigValues {
 }
 
 /** Records which keys a running shard reads from now on: changes of these take effect. */
-function noteAsked(shard: Shard, asked: Set<string>): void {
+function recordReads(shard: Shard, asked: Set<string>): void {
   const { effective } = shard.config;
-  shard.config.effective = { ...effective, values: new AskedValues(effective.values, asked) };
+  shard.config.effective = { ...effective, values: new RecordingValues(effective.values, asked) };
 }
 
 /** Records the keys that a running tier reads for uploads, deletions and fetches. */
-async function askedByTier(asked: Set<string>): Promise<void> {
-  const [world, stage] = [new TierWorld(), new TierStage()];
+async function readByTier(asked: Set<string>): Promise<void> {
+  const [world, stage] = [new TierWorld(), new TierFixture()];
   await world.run(1);
   await stage.addSegment([testBatch()]);
   const partition = await stage.partition();
@@ -107,13 +107,13 @@ async function askedByTier(asked: Set<string>): Promise<void> {
 }
 
 /** Records the keys that a running broker reads for connections, replication and log moves. */
-async function askedByReplicas(asked: Set<string>): Promise<void> {
+async function readByReplicas(asked: Set<string>): Promise<void> {
   const topicConfigs = new Map([
     ['leader.replication.throttled.replicas', '*'],
     ['follower.replication.throttled.replicas', '*'],
   ]);
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, directories: 2, topicConfigs });
-  for (const { shards } of cluster.nodes.values()) noteAsked(shards[0]!, asked);
+  for (const { shards } of cluster.nodes.values()) recordReads(shards[0]!, asked);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
   const [directory] = [0, 1].filter(
     (index) => index !== cluster.nodes.get(1)!.partition(clusterTopic, 0)?.logDirectory,
@@ -129,7 +129,7 @@ async function askedByReplicas(asked: Set<string>): Promise<void> {
   }
 }
 
-async function askedByCleaner(asked: Set<string>): Promise<void> {
+async function readByCleaner(asked: Set<string>): Promise<void> {
   const configs = new Map([
     ['cleanup.policy', 'compact'],
     ['internal.segment.bytes', '100'],
@@ -140,7 +140,7 @@ async function askedByCleaner(asked: Set<string>): Promise<void> {
   const topic = { name: 't', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1, configs };
   const group = new ShardGroup(1, [topic], disk, jobs);
   const [shard] = group.shards as [Shard];
-  noteAsked(shard, asked);
+  recordReads(shard, asked);
   const { topics } = group.metadata;
   const topicRow = topics.findByNameString('t');
   const sink = appendSink((_tag, code) => assert.equal(code, 0));
@@ -158,13 +158,13 @@ async function askedByCleaner(asked: Set<string>): Promise<void> {
 }
 
 /** Sends a transaction's first batch. With verification disabled, no further setup is needed. */
-function askedByTransactions(asked: Set<string>): void {
+function readByTransactions(asked: Set<string>): void {
   const properties = { 'transaction.partition.verification.enable': 'false' };
   const { values } = resolveBroker(
     parseBrokerConfig(new Map([...plainNode, ...Object.entries(properties)])),
     noDynamicConfigs,
   );
-  const services = { sharedMs: () => 1, config: () => ({ values: new AskedValues(values, asked) }) };
+  const services = { sharedMs: () => 1, config: () => ({ values: new RecordingValues(values, asked) }) };
   const participant = { transactionalId: 't', producerId: 1n, epoch: 0, adds: false };
   const codes: number[] = [];
   const topics = [{ topic: 't', partitions: [0] }];
@@ -175,7 +175,7 @@ function askedByTransactions(asked: Set<string>): void {
 }
 
 /** Runs client and inter-broker authentication before and after each change. */
-async function askedByLogins(asked: Set<string>): Promise<void> {
+async function readByLogins(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'sasl.enabled.mechanisms': 'PLAIN',
@@ -205,7 +205,7 @@ async function askedByLogins(asked: Set<string>): Promise<void> {
 }
 
 /** Exercises ticket principals and the requested service, with a stub Kerberos library that only reports them. */
-async function askedByKerberos(asked: Set<string>): Promise<void> {
+async function readByKerberos(asked: Set<string>): Promise<void> {
   const properties = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'sasl.kerberos.service.name': 'kafka',
@@ -276,13 +276,13 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   const [shard] = group.shards as [Shard];
   const topicRow = group.metadata.topics.findByNameString('t');
   const asked = new Set<string>();
-  await askedByReplicas(asked);
-  await askedByCleaner(asked);
-  await askedByTier(asked);
-  askedByTransactions(asked);
-  await askedByLogins(asked);
-  await askedByKerberos(asked);
-  const values = new AskedValues(state.values, asked);
+  await readByReplicas(asked);
+  await readByCleaner(asked);
+  await readByTier(asked);
+  readByTransactions(asked);
+  await readByLogins(asked);
+  await readByKerberos(asked);
+  const values = new RecordingValues(state.values, asked);
   tlsSettings(textsOf(values));
   consumerGroupConfig({ effective: { values } } as unknown as ShardConfig, undefined);
   assignmentIntervalMs({ own: undefined, broker: values });
@@ -293,7 +293,7 @@ test('every dynamic key takes effect at once, is refused, or is named in the log
   const warnings = new DynamicConfigWarnings(fixed, logger);
   for (const key of dynamicKeys) {
     const { name, hasEffect } = key;
-    const configs = new Map([[name, another(key)]]);
+    const configs = new Map([[name, otherValue(key)]]);
     warnings.imageChanged({ configs: (_type, resource) => (resource === '1' ? configs : new Map()) });
     const isNamed = logger.lines.splice(0).some(({ fields }) => (fields as { keys: string[] }).keys.includes(name));
     if (keysOfStart.has(name)) {

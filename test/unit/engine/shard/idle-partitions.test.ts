@@ -35,7 +35,7 @@ async function touchAll(group: ShardGroup, from: number, to: number): Promise<Re
   return responses;
 }
 
-async function pass(group: ShardGroup, ms: number): Promise<void> {
+async function advanceTime(group: ShardGroup, ms: number): Promise<void> {
   for (let passed = 0; passed < ms; passed += 5000) {
     group.clock.advance(5000);
     group.shards[0]!.tick();
@@ -49,9 +49,9 @@ test('idle partitions are closed after a while, and opened again by the next req
   assert.equal((await touchAll(group, 0, partitions)).errors.length, partitions);
   assert.equal(replicas.liveCount, partitions);
   // The partitions exceed the shard's limit, so idle ones are closed early until the count is within it.
-  await pass(group, 180_000);
+  await advanceTime(group, 180_000);
   assert.ok(replicas.liveCount <= 4096, `${replicas.liveCount} objects are left after three minutes`);
-  await pass(group, 300_000);
+  await advanceTime(group, 300_000);
   assert.equal(replicas.liveCount, 0);
   const again = await touchAll(group, 0, 100);
   assert.deepEqual(new Set(again.offsets), new Set([1]));
@@ -70,7 +70,7 @@ test('a partition that is in use, or has an open transaction, stays open', async
   assert.equal(first!.log.hasOpenTransaction, true);
   for (let minute = 0; minute < 7; minute++) {
     await touchAll(group, second!.identity.partition, second!.identity.partition + 1);
-    await pass(group, 60_000);
+    await advanceTime(group, 60_000);
   }
   assert.deepEqual([...replicas.live()], [first, second]);
 });

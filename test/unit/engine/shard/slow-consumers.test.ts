@@ -36,7 +36,7 @@ async function filledGroup(): Promise<ShardGroup> {
   return group;
 }
 
-async function deafConsumers(group: ShardGroup, count: number): Promise<FakeClient[]> {
+async function nonReadingConsumers(group: ShardGroup, count: number): Promise<FakeClient[]> {
   const clients: FakeClient[] = [];
   for (let n = 0; n < count; n++) {
     const client = group.connect(n % 2);
@@ -59,7 +59,7 @@ function recordsBytes(client: FakeClient): number[] {
 
 test('a dozen consumers that do not read leave memory for another one', async () => {
   const group = await filledGroup();
-  const deaf = await deafConsumers(group, 12);
+  const deaf = await nonReadingConsumers(group, 12);
   assert.ok(deaf.every((client) => client.heldWrites > 0));
   const consumer = group.connect(0);
   consumer.send(fetchAll);
@@ -70,7 +70,7 @@ test('a dozen consumers that do not read leave memory for another one', async ()
 
 test('consumers that do not read are disconnected under memory pressure, and followers are unaffected', async () => {
   const group = await filledGroup();
-  const deaf = await deafConsumers(group, 30);
+  const deaf = await nonReadingConsumers(group, 30);
   const consumer = group.connect(0);
   consumer.send(fetchAll);
   await group.settle();

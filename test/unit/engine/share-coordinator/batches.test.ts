@@ -5,7 +5,7 @@ import { combined, normalizeBatches } from '#engine/share-coordinator/batches.ts
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 /** A naive reference implementation that processes one record at a time. */
-function slowly(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
+function naiveCombine(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   const all: StateBatch[] = [];
   for (let offset = Math.max(startOffset, 0); offset < 60; offset++) {
     const [best] = batches
@@ -13,11 +13,11 @@ function slowly(batches: readonly StateBatch[], startOffset: number): StateBatch
       .sort((a, b) => b.deliveryCount - a.deliveryCount || b.deliveryState - a.deliveryState);
     if (best === undefined) continue;
     const last = all.at(-1);
-    const goesOn =
+    const untilMoreAcknowledged =
       last?.lastOffset === offset - 1 &&
       last.deliveryCount === best.deliveryCount &&
       last.deliveryState === best.deliveryState;
-    all.push({ ...best, firstOffset: goesOn ? all.pop()!.firstOffset : offset, lastOffset: offset });
+    all.push({ ...best, firstOffset: untilMoreAcknowledged ? all.pop()!.firstOffset : offset, lastOffset: offset });
   }
   return all;
 }
@@ -34,10 +34,10 @@ test(`each record gets the highest delivery count, then the highest state; MILLR
     });
   for (let round = 0; round < 2000; round++) {
     const [old, added, startOffset] = [some(), some(), random.below(20) - 1];
-    assert.deepEqual(normalizeBatches(old, startOffset), slowly(old, startOffset));
+    assert.deepEqual(normalizeBatches(old, startOffset), naiveCombine(old, startOffset));
     assert.deepEqual(
       combined(normalizeBatches(old, -1), normalizeBatches(added, -1), startOffset),
-      slowly([...old, ...added], startOffset),
+      naiveCombine([...old, ...added], startOffset),
     );
   }
 });

@@ -5,7 +5,7 @@ import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import type { StateResult, StateStep } from '#engine/protocol/share-state.ts';
 import { ShareStateMachine } from '#engine/share-coordinator/machine.ts';
 import { decodeStateRecord, encodeStateRecord, type StateRecord } from '#engine/share-coordinator/records.ts';
-import { idOf } from '../../../support/clients/made-topics.ts';
+import { idOf } from '../../../support/clients/fake-group-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StateRecord } from '#engine/share-coordinator/records.ts';
-import { assertFollows, stateAfter } from '#engine/share-coordinator/state.ts';
+import { assertValidTransition, stateAfter } from '#engine/share-coordinator/state.ts';
 
 const key = { groupId: 'g', topicId: 'id', partition: 0 };
 const common = { snapshotEpoch: 0, leaderEpoch: 0, deliveryCompleteCount: 0, stateBatches: [] };
@@ -15,12 +15,12 @@ const update = (startOffset: number): StateRecord => ({ kind: 'update', key, val
 
 test('the share coordinator writes no record that moves a share partition backwards', () => {
   const state = stateAfter(undefined, snapshot(3, 10), 500);
-  assertFollows(state, update(10));
+  assertValidTransition(state, update(10));
   // An offset reset.
-  assertFollows(state, snapshot(3, 0));
-  assert.throws(() => assertFollows(state, update(9)), /must not lower the start offset/);
-  assert.throws(() => assertFollows(state, snapshot(2, 10)), /state epoch must not decrease/);
-  assert.throws(() => assertFollows(undefined, update(10)), /needs an initialized share partition/);
+  assertValidTransition(state, snapshot(3, 0));
+  assert.throws(() => assertValidTransition(state, update(9)), /must not lower the start offset/);
+  assert.throws(() => assertValidTransition(state, snapshot(2, 10)), /state epoch must not decrease/);
+  assert.throws(() => assertValidTransition(undefined, update(10)), /needs an initialized share partition/);
 });
 
 test('the same records are accepted when they are replayed', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorName } from '#engine/protocol/errors.ts';
-import { type Acquired, acknowledgeType, acquiredCount } from '#engine/protocol/share-calls.ts';
+import { type AcquiredRange, acknowledgeType, acquiredCount } from '#engine/protocol/share-calls.ts';
 import type { StateBatch } from '#engine/protocol/share-state.ts';
-import type { Demand } from '#engine/share-partition/acquisition.ts';
-import { Batches } from '#engine/share-partition/batches.ts';
+import type { AcquireRequest } from '#engine/share-partition/acquisition.ts';
+import { BatchOffsets } from '#engine/share-partition/batches.ts';
 import type { ShareSettings } from '#engine/share-partition/settings.ts';
 import { SharePartition } from '#engine/share-partition/share-partition.ts';
 import { recordState } from '#engine/share-partition/spans.ts';
@@ -29,7 +29,7 @@ const usual: ShareSettings = {
 
 /** A share partition over a log such as `0-4 5-9! 20-29`, where `!` marks a hidden batch. */
 class Queue {
-  readonly batches = new Batches();
+  readonly batches = new BatchOffsets();
   settings: ShareSettings;
   records = new SharePartition(0, () => this.settings);
   nowMs = 0;
@@ -40,7 +40,7 @@ class Queue {
       this.batches.add(+first!, +last!, mark === '!');
   }
 
-  acquire(demand: Partial<Demand> = {}): Acquired[] {
+  acquire(demand: Partial<AcquireRequest> = {}): AcquiredRange[] {
     const all = {
       memberId: 'a',
       maxRecords: 500,
@@ -51,7 +51,7 @@ class Queue {
     return this.records.acquire({ ...all, ...demand }, this.batches, this.nowMs);
   }
 
-  take(demand: Partial<Demand> = {}): string {
+  take(demand: Partial<AcquireRequest> = {}): string {
     return this.acquire(demand)
       .map((one) => `${one.firstOffset}-${one.lastOffset}x${one.deliveryCount}`)
       .join(' ');
@@ -184,7 +184,7 @@ class Stored {
 }
 
 /** The state of one record, as members can observe it. */
-interface Known {
+interface ModelRecord {
   count: number;
   holder: string | null;
   dueMs: number;
@@ -196,7 +196,7 @@ class Scenario {
   private readonly random: SeededRandom;
   private readonly queue: Queue;
   private readonly stored = new Stored();
-  private readonly known: Known[] = [];
+  private readonly known: ModelRecord[] = [];
 
   constructor(seed: number) {
     const random = new SeededRandom(seed);
@@ -222,7 +222,7 @@ class Scenario {
       else if (what < 30) this.acknowledge(memberId);
       else if (what < 33) this.pass(random.below(700));
       else if (what < 34) this.leave(memberId);
-      else if (what < 39) this.writeLetters();
+      else if (what < 39) this.writeDeadLetters();
       else this.changeLeader();
       const lockedCount = known.filter(({ holder }) => holder !== null).length;
       assert.equal(queue.records.count(recordState.acquired), lockedCount);
@@ -272,7 +272,7 @@ class Scenario {
     }
   }
 
-  private released(record: Known): void {
+  private released(record: ModelRecord): void {
     const { settings, nowMs } = this.queue;
     record.holder = null;
     record.dueMs = nowMs + Math.min(settings.backoffMs * 2 ** (record.count - 1), settings.backoffMaxMs);
@@ -290,11 +290,11 @@ class Scenario {
     for (const record of this.known) if (record.holder === memberId) this.released(record);
   }
 
-  private writeLetters(): void {
+  private writeDeadLetters(): void {
     const { records } = this.queue;
     if (this.random.oneIn(4)) {
       records.takeChanges();
-      records.notStored();
+      records.onStoreFailed();
     }
     this.stored.write(records);
     for (const { first, last } of records.deadLetters()) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { transactionLimits } from '../../../../engine/base/coordinator-limits.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import type { ProducerReply } from '../../../../engine/protocol/transaction-calls.ts';
-import { assertFollows, type Transaction } from '../../../../engine/transactions/transaction.ts';
+import { assertValidTransition, type Transaction } from '../../../../engine/transactions/transaction.ts';
 import { encodeTransactionRecord } from '../../../../engine/transactions/transaction-records.ts';
 import { completed, newTransaction } from '../../../../engine/transactions/transitions.ts';
 import { TransactionHost } from './transaction-host.ts';
@@ -30,7 +30,7 @@ function init(host: TransactionHost, transactionalId: string, as: Omit<Producer,
   });
 }
 
-function begun(host: TransactionHost, transactionalId: string): Producer {
+function newProducer(host: TransactionHost, transactionalId: string): Producer {
   const reply = init(host, transactionalId);
   assert.equal(reply?.errorCode, 0);
   return { transactionalId, producerId: reply!.producerId, epoch: reply!.epoch };
@@ -56,8 +56,8 @@ function following({ transactionalId }: Producer, reply: ProducerReply | undefin
 }
 
 /** Starts a producer whose epoch has already reached `epoch`. */
-function begunAt(host: TransactionHost, transactionalId: string, epoch: number): Producer {
-  const producer = begun(host, transactionalId);
+function producerAtEpoch(host: TransactionHost, transactionalId: string, epoch: number): Producer {
+  const producer = newProducer(host, transactionalId);
   storeWithEpoch(host, transactionalId, epoch);
   return { ...producer, epoch };
 }
@@ -75,7 +75,7 @@ function stateOf(host: TransactionHost, id: string): string | undefined {
 
 test('a transaction is committed under the next epoch, with a marker for each partition', () => {
   const host = new TransactionHost();
-  const first = begun(host, 'a');
+  const first = newProducer(host, 'a');
   assert.equal(first.epoch, 0);
   assert.equal(add(host, first), 0);
   assert.equal(stateOf(host, 'a'), 'Ongoing');
@@ -95,7 +95,7 @@ test('a transaction is committed under the next epoch, with a marker for each pa
 
 test('clients of older versions keep their epoch', () => {
   const host = new TransactionHost();
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   for (const isCommit of [true, false, true]) {
     assert.equal(add(host, producer, 0), 0);
     assert.equal(end(host, producer, isCommit, 0)?.epoch, 0);
@@ -106,9 +106,9 @@ test('clients of older versions keep their epoch', () => {
 
 test("a second producer with the same transactional ID aborts the first's transaction and fences it", () => {
   const host = new TransactionHost();
-  const first = begun(host, 'a');
+  const first = newProducer(host, 'a');
   add(host, first);
-  const second = begun(host, 'a');
+  const second = newProducer(host, 'a');
   assert.equal(second.epoch, first.epoch + 2);
   assert.equal(host.markers.length, 1);
   assert.equal(host.markers[0]!.isCommit, false);
@@ -122,8 +122,8 @@ test("a second producer with the same transactional ID aborts the first's transa
 test('a fenced client does not get the epoch of a successor that speaks the older protocol', () => {
   for (const isCommit of [true, false]) {
     const host = new TransactionHost();
-    const first = begun(host, 'a');
-    const second = begun(host, 'a');
+    const first = newProducer(host, 'a');
+    const second = newProducer(host, 'a');
     assert.equal(second.epoch, first.epoch + 1);
     add(host, second, 0);
     assert.equal(end(host, second, isCommit, 0)?.errorCode, 0);
@@ -136,7 +136,7 @@ test('a fenced client does not get the epoch of a successor that speaks the olde
 test('requests that arrive while a transaction is completing wait for a limited time', () => {
   const host = new TransactionHost();
   host.writesMarkers = false;
-  const first = begun(host, 'a');
+  const first = newProducer(host, 'a');
   add(host, first);
   const { producerId, epoch } = end(host, first, true)!;
   const next = { ...first, producerId, epoch };
@@ -155,7 +155,7 @@ test('requests that arrive while a transaction is completing wait for a limited 
 test("while a transaction is completing, the next one's requests wait, even with a new epoch or producer ID", () => {
   for (const lastEpoch of [0, lastOfClients]) {
     const host = new TransactionHost();
-    const producer = begunAt(host, 'a', lastEpoch);
+    const producer = producerAtEpoch(host, 'a', lastEpoch);
     add(host, producer);
     host.writesMarkers = false;
     const next = following(producer, end(host, producer, true));
@@ -177,7 +177,7 @@ test('a producer can continue after its transaction times out, even in the last 
   for (const lastEpoch of [0, lastOfClients]) {
     for (const way of ['end', 'init'] as const) {
       const host = new TransactionHost();
-      const producer = begunAt(host, 'a', lastEpoch);
+      const producer = producerAtEpoch(host, 'a', lastEpoch);
       add(host, producer);
       host.pass(70_000);
       assert.equal(stateOf(host, 'a'), 'CompleteAbort');
@@ -196,7 +196,7 @@ test('a producer can continue after its transaction times out, even in the last 
 
 test('a transaction whose epoch an earlier version made negative is ended after its record is read', () => {
   const host = new TransactionHost();
-  const producer = begunAt(host, 'a', lastOfClients);
+  const producer = producerAtEpoch(host, 'a', lastOfClients);
   add(host, producer);
   host.writesMarkers = false;
   const next = following(producer, end(host, producer, true));
@@ -210,7 +210,7 @@ test('a transaction whose epoch an earlier version made negative is ended after 
 
 test('a transaction that times out is aborted, and can no longer be committed', () => {
   const host = new TransactionHost();
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   add(host, producer);
   host.pass(30_000);
   assert.equal(stateOf(host, 'a'), 'Ongoing');
@@ -223,14 +223,14 @@ test('a transaction that times out is aborted, and can no longer be committed', 
 test('a transaction times out regardless of wall clock changes', () => {
   const host = new TransactionHost();
   const hourMs = 3_600_000;
-  add(host, begun(host, 'a'));
+  add(host, newProducer(host, 'a'));
   host.now = { ...host.now, wallMs: host.now.wallMs + hourMs };
   host.pass(10_000);
   assert.equal(stateOf(host, 'a'), 'Ongoing', 'the clock was set forth');
   host.now = { ...host.now, wallMs: host.now.wallMs - 2 * hourMs };
   host.pass(120_000);
   assert.equal(stateOf(host, 'a'), 'CompleteAbort', 'the clock was set back');
-  add(host, begun(host, 'b'));
+  add(host, newProducer(host, 'b'));
   host.now = { ...host.now, wallMs: host.now.wallMs - hourMs };
   host.start();
   host.pass(120_000);
@@ -239,7 +239,7 @@ test('a transaction times out regardless of wall clock changes', () => {
 
 test('a client that cannot fence its predecessor gets an error, and the machine continues', () => {
   const host = new TransactionHost();
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   add(host, producer);
   host.failsWith = errorCode.NOT_ENOUGH_REPLICAS;
   assert.equal(init(host, 'a')?.errorCode, errorCode.COORDINATOR_NOT_AVAILABLE);
@@ -251,7 +251,7 @@ test('a client that cannot fence its predecessor gets an error, and the machine 
 test('the next coordinator completes a prepared transaction', () => {
   const host = new TransactionHost();
   host.writesMarkers = false;
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   add(host, producer);
   end(host, producer, true);
   assert.equal(stateOf(host, 'a'), 'PrepareCommit');
@@ -275,7 +275,7 @@ test('the next coordinator completes a prepared transaction', () => {
 
 test('a client gets a new producer ID when its epochs are exhausted', () => {
   const host = new TransactionHost();
-  let producer = begun(host, 'a');
+  let producer = newProducer(host, 'a');
   for (let index = 0; index < 32_765; index++) {
     const { producerId, epoch } = end(host, producer, false)!;
     producer = { ...producer, producerId, epoch };
@@ -294,7 +294,7 @@ test('a client gets a new producer ID when its epochs are exhausted', () => {
 
 test('a record that cannot be written leaves the transaction as it was', () => {
   const host = new TransactionHost();
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   add(host, producer);
   host.commitsAtOnce = false;
   const waiter = host.send({
@@ -314,8 +314,8 @@ test('a record that cannot be written leaves the transaction as it was', () => {
 
 test('unused transactional IDs expire, unless they have an open transaction', () => {
   const host = new TransactionHost();
-  begun(host, 'idle');
-  add(host, begun(host, 'open'));
+  newProducer(host, 'idle');
+  add(host, newProducer(host, 'open'));
   host.writesMarkers = false;
   host.pass(604_800_000);
   host.pass(3_600_000);
@@ -327,7 +327,7 @@ test('unused transactional IDs expire, unless they have an open transaction', ()
 
 test('a late report of markers does not end the next transaction', () => {
   const host = new TransactionHost();
-  const first = begun(host, 'a');
+  const first = newProducer(host, 'a');
   add(host, first);
   const second = following(first, end(host, first, true));
   add(host, second);
@@ -342,7 +342,7 @@ test('a late report of markers does not end the next transaction', () => {
 
 test('the number of requests waiting for one transactional ID is limited', () => {
   const host = new TransactionHost();
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   host.commitsAtOnce = false;
   for (let count = 0; count <= transactionLimits.waitingPerId; count++) assert.equal(add(host, producer), undefined);
   assert.equal(add(host, producer), errorCode.CONCURRENT_TRANSACTIONS);
@@ -351,18 +351,21 @@ test('the number of requests waiting for one transactional ID is limited', () =>
 test('losing a decided transaction or reusing an epoch violates an invariant', () => {
   const prepared: Transaction = { ...newTransaction(7n, 60_000, 0), epoch: 3, state: 'PrepareCommit' };
   const complete = completed(prepared, 1);
-  assertFollows(prepared, complete);
-  assert.throws(() => assertFollows(prepared, { ...complete, state: 'CompleteAbort' }), /end as it was prepared/);
-  assert.throws(() => assertFollows(prepared, { ...prepared, state: 'Ongoing' }), /end as it was prepared/);
-  assert.throws(() => assertFollows(complete, { ...complete, state: 'Empty', epoch: 2 }), /must not fall/);
-  assertFollows(complete, { ...complete, state: 'Empty', producerId: 8n, epoch: 0 });
+  assertValidTransition(prepared, complete);
+  assert.throws(
+    () => assertValidTransition(prepared, { ...complete, state: 'CompleteAbort' }),
+    /end as it was prepared/,
+  );
+  assert.throws(() => assertValidTransition(prepared, { ...prepared, state: 'Ongoing' }), /end as it was prepared/);
+  assert.throws(() => assertValidTransition(complete, { ...complete, state: 'Empty', epoch: 2 }), /must not fall/);
+  assertValidTransition(complete, { ...complete, state: 'Empty', producerId: 8n, epoch: 0 });
 });
 
 test('a backup hold delays commits but not aborts, until it is released or expires', () => {
   const host = new TransactionHost();
   const hold = (holdCommitsMs: number) =>
     host.call({ api: 'listTransactions', states: ['Ongoing'], producerIds: [], longerThanMs: -1, holdCommitsMs });
-  const [first, second, third] = ['a', 'b', 'c'].map((id) => begun(host, id));
+  const [first, second, third] = ['a', 'b', 'c'].map((id) => newProducer(host, id));
   for (const producer of [first!, second!, third!]) add(host, producer);
   const commit = (producer: Producer) =>
     host.send({ api: 'endTransaction', ...producer, isCommit: true, clientVersion: 2, freshProducerId: null });
@@ -382,7 +385,7 @@ test('a backup hold delays commits but not aborts, until it is released or expir
 
 /** The next leader has the record that adds the producer's partitions, and does not know whether it is committed. */
 function addedInTail(host: TransactionHost): Producer {
-  const producer = begun(host, 'a');
+  const producer = newProducer(host, 'a');
   add(host, producer, 0);
   host.start(host.log.length - 1);
   return producer;
@@ -403,7 +406,7 @@ test('partitions count as added only once their record is committed, even on the
 test('other IDs are served while a record is uncommitted, and their appends commit it', () => {
   const host = new TransactionHost();
   const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
-  begun(host, 'b');
+  newProducer(host, 'b');
   assert.deepEqual(host.reply(again), { errorCode: 0 });
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
-import { readJsonText, WrittenNumber, withPlainNumbers, writeJson } from '../../../../gateway/http/json-text.ts';
+import { RawNumber, readJsonText, withPlainNumbers, writeJson } from '../../../../gateway/http/json-text.ts';
 
 test('numbers keep their original text', () => {
   const numbers = [
@@ -26,13 +26,13 @@ test('numbers convert to number or bigint for arithmetic', () => {
   const value = readJsonText('{"a":[9007199254740993,1.0,1.5],"b":"1.0"}');
   assert.deepEqual(withPlainNumbers(value), { a: [9_007_199_254_740_993n, 1, 1.5], b: '1.0' });
   assert.throws(() => withPlainNumbers(readJsonText('[1e400]')), /the number 1e400 is too large/);
-  assert.ok(new WrittenNumber('1.50') > new WrittenNumber('1.0'));
+  assert.ok(new RawNumber('1.50') > new RawNumber('1.0'));
 });
 
 test('a million-digit number is written back without being evaluated', () => {
   const long = '9'.repeat(1_000_000);
   const value = readJsonText(long);
-  assert.ok(value instanceof WrittenNumber);
+  assert.ok(value instanceof RawNumber);
   assert.equal(writeJson(value), long);
 });
 

@@ -5,6 +5,7 @@ import {
   anything,
   flag,
   int32,
+  integer,
   listOf,
   mapOf,
   nullable,
@@ -16,7 +17,6 @@ import {
   settable,
   text,
   time,
-  whole,
 } from '../../../../gateway/http/shapes.ts';
 
 const read = (shape: Shape<unknown>, json: string) => shape.read(readJsonText(json), 'it');
@@ -34,7 +34,7 @@ test('values of other types are refused with 400, and missing ones with 422', ()
     [int32, '2147483648', 400, /a whole number from -2147483648 to 2147483647, not 2147483648/],
     [int32, '"1"', 400, /a whole number/],
     [int32, '1.5', 400, /a whole number/],
-    [whole(0), '9007199254740993', 400, /from 0 on, not 9007199254740993/],
+    [integer(0), '9007199254740993', 400, /from 0 on, not 9007199254740993/],
     [oneOf('SET', 'DELETE'), '"delete"', 400, /one of SET, DELETE, not "delete"/],
     [listOf(text, 1), '[]', 422, /it must have/],
     [listOf(text), '{}', 400, /a list/],

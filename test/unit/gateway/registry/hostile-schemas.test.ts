@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { incompatibilities } from '../../../../gateway/registry/compatibility.ts';
 import { registrationOf, schemaShape } from '../../../../gateway/registry/request-fields.ts';
-import { type ParsedSchema, Steps, TooManySteps } from '../../../../gateway/registry/schema-format.ts';
+import { type ParsedSchema, StepBudget, TooManySteps } from '../../../../gateway/registry/schema-format.ts';
 import { SchemaReader } from '../../../../gateway/registry/schema-reader.ts';
 import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
@@ -23,7 +23,7 @@ function isRefused(error: unknown): boolean {
 
 function compared(now: object, then: object): string[] {
   const older = [{ version: 1, parsed: parse('JSON', then) }];
-  return incompatibilities('BACKWARD', parse('JSON', now), older, new Steps(maxSteps));
+  return incompatibilities('BACKWARD', parse('JSON', now), older, new StepBudget(maxSteps));
 }
 
 /** Each definition has two alternatives, both of which refer to the next definition. */
@@ -76,7 +76,7 @@ test('an Avro union of very many records is refused, and not compared with each 
   const union = (name: string) =>
     Array.from({ length: 3000 }, (_, index) => ({ type: 'record', name: `${name}${index}`, fields: [] }));
   assert.throws(
-    () => parse('AVRO', union('a')).unreadable(parse('AVRO', union('b')), new Steps(maxSteps)),
+    () => parse('AVRO', union('a')).unreadable(parse('AVRO', union('b')), new StepBudget(maxSteps)),
     TooManySteps,
   );
 });

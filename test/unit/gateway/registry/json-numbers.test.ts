@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { readJsonText } from '../../../../gateway/http/json-text.ts';
 import {
   compareNumbers,
+  isInteger,
   isMultiple,
-  isWhole,
   type JsonNumber,
   numberText,
 } from '../../../../gateway/registry/json/numbers.ts';
@@ -59,7 +59,7 @@ test('multiples are exact, whatever the size of the numbers', () => {
   ];
   for (const [value, unit, expected] of multiples) assert.equal(isMultiple(read(value), read(unit)), expected, value);
   assert.deepEqual(
-    ['1.0', '1e3', '15e-1', '1e-400', '9223372036854775807'].map((each) => isWhole(read(each))),
+    ['1.0', '1e3', '15e-1', '1e-400', '9223372036854775807'].map((each) => isInteger(read(each))),
     [true, true, false, false, true],
   );
 });

@@ -5,12 +5,12 @@ import { Registry } from '../../../../gateway/registry/registry.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { outcomeOf } from '../../../../gateway/registry/schema-outcome.ts';
 import type { SchemaTask } from '../../../../gateway/registry/schema-tasks.ts';
-import type { LongWork } from '../../../../gateway/registry/schemas.ts';
+import type { OffloadTask } from '../../../../gateway/registry/schemas.ts';
 import { RegistryState } from '../../../../gateway/registry/state.ts';
 import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
 /** An in-memory registry. `longTasks` records the tasks that it offloaded. */
-export function registryWith(longWork: LongWork = elsewhere) {
+export function registryWith(longWork: OffloadTask = elsewhere) {
   const state = new RegistryState();
   const longTasks: SchemaTask[] = [];
   const log: SchemaLog = {

@@ -23,7 +23,7 @@ function workOf(count: number) {
 }
 
 /** Waits for all work that does not depend on a response. */
-async function rest(): Promise<void> {
+async function settle(): Promise<void> {
   for (let index = 0; index < 20; index++) await turn();
 }
 
@@ -31,16 +31,16 @@ test('items begin without waiting for responses, which come in the order of the 
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();
-  await rest();
+  await settle();
   assert.equal(begun.length, 3);
   begun[1]!.resolve(1);
   begun[2]!.resolve(2);
-  await rest();
+  await settle();
   assert.equal(begun.length, 3);
   begun[0]!.resolve(0);
   assert.deepEqual((await first).value, [0, 1, 2]);
   const next = responses.next();
-  await rest();
+  await settle();
   assert.equal(begun.length, 5);
   begun[3]!.resolve(3);
   assert.deepEqual((await next).value, [3]);
@@ -53,11 +53,11 @@ test('items wait when their total size is too large', async () => {
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 15 });
   const first = responses.next();
-  await rest();
+  await settle();
   assert.equal(begun.length, 2);
   begun[0]!.resolve(0);
   assert.deepEqual((await first).value, [0]);
-  await rest();
+  await settle();
   assert.equal(begun.length, 3);
 });
 
@@ -65,12 +65,12 @@ test('an error follows the earlier responses and stops further work', async () =
   const { items, begin, begun, isRead } = workOf(9);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();
-  await rest();
+  await settle();
   begun[1]!.reject(new Error('broken'));
   begun[0]!.resolve(0);
   assert.deepEqual((await first).value, [0]);
   await assert.rejects(responses.next(), /broken/);
-  await rest();
+  await settle();
   assert.ok(isRead());
   assert.ok(begun.length < 9);
 });

@@ -14,7 +14,7 @@ function partitionOf(configs: Record<string, string> = {}, nowMs = 0): MirroredP
 test('under a steady load the lag is the age of the last high watermark that was reached', () => {
   const partition = partitionOf();
   for (let round = 1; round <= 10; round++) {
-    partition.sourceResponded(0, 10 * round, 1000 * round);
+    partition.onSourceResponse(0, 10 * round, 1000 * round);
     partition.appended(0, 10 * round - 5);
   }
   assert.deepEqual([partition.lagRecords, partition.lagMs(10_000)], [5, 1000]);
@@ -26,7 +26,7 @@ test('under a steady load the lag is the age of the last high watermark that was
 test('after a restart, a lagging partition measures its lag from its newest record', () => {
   const partition = partitionOf({ 'cleanup.policy': 'compact', 'delete.retention.ms': String(hourMs) }, 5 * hourMs);
   partition.described(0, 10, 3 * hourMs);
-  partition.sourceResponded(0, 11, 5 * hourMs);
+  partition.onSourceResponse(0, 11, 5 * hourMs);
   assert.equal(partition.lagMs(5 * hourMs), 2 * hourMs);
   assert.equal(partition.mayMissTombstones(5 * hourMs), true);
   partition.appended(0, 11);
@@ -41,7 +41,7 @@ test('a restarted initial copy measures its lag from its start, however old its 
   };
   const partition = partitionOf(configs, 9.5 * hourMs);
   partition.described(0, 10, 1);
-  partition.sourceResponded(0, 99, 9.5 * hourMs);
+  partition.onSourceResponse(0, 99, 9.5 * hourMs);
   assert.deepEqual(
     [9.5, 10.5].map((hours) => partition.mayMissTombstones(hours * hourMs)),
     [false, true],
@@ -50,8 +50,8 @@ test('a restarted initial copy measures its lag from its start, however old its 
 
 test('an initial copy is allowed a minute even with zero tombstone retention', () => {
   const partition = partitionOf({ 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '0' });
-  partition.beginsCopy(hourMs);
-  partition.sourceResponded(0, 100, hourMs);
+  partition.onCopyStart(hourMs);
+  partition.onSourceResponse(0, 100, hourMs);
   assert.equal(partition.mayMissTombstones(9 * hourMs), false, 'an empty log has nothing to delete');
   partition.appended(0, 50);
   assert.deepEqual(
@@ -80,7 +80,7 @@ test('neither a timestamp in the future nor a raised retention hides missed tomb
   const first = compacted(1, hourMs);
   first.described(0, 10, 9 * hourMs);
   assert.equal(first.mayMissTombstones(hourMs + 1), true, 'without stored progress');
-  first.sourceResponded(0, 10, hourMs);
+  first.onSourceResponse(0, 10, hourMs);
   const afterPause = (untilMs: number): boolean => {
     const next = compacted(100, untilMs);
     next.restore(first.progress(hourMs));

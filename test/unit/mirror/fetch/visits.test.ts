@@ -12,7 +12,7 @@ import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.
 import type { Destination, MirrorSource } from '../../../../mirror/fetch/clusters.ts';
 import { MirrorFetchers } from '../../../../mirror/fetch/fetchers.ts';
 import { checksum } from '../../../../native-bindings/checksum.ts';
-import { firstDefinition } from '../../../../operations/mirror/definitions.ts';
+import { initialDefinition } from '../../../../operations/mirror/definitions.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { MemoryMirrorStore } from '../../../support/worlds/memory-mirror-store.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
@@ -74,7 +74,7 @@ const destination: Destination = {
   read: () => assert.fail('topics with IDs are not read'),
 };
 
-async function workWith(count: number) {
+async function countWork(count: number) {
   const [indexes, clock, fetches] = [[...Array(count).keys()], new SteppedClock(), [] as PendingFetch[]];
   const environment = {
     source: emptySource(indexes, fetches),
@@ -84,7 +84,7 @@ async function workWith(count: number) {
     store: new MemoryMirrorStore(),
     maxRequestBytes: 1e8,
   };
-  const definition = firstDefinition(
+  const definition = initialDefinition(
     { ...defaultOptions, bootstrapServers: 'east:9092', topicsInclude: ['t'] },
     'east',
   );
@@ -113,7 +113,7 @@ async function workWith(count: number) {
 }
 
 test('the cost of a fetch, and of adding a partition, does not grow from 10 to 10,000 partitions', async (t) => {
-  const [few, some, many] = [await workWith(10), await workWith(1000), await workWith(10_000)];
+  const [few, some, many] = [await countWork(10), await countWork(1000), await countWork(10_000)];
   t.diagnostic(JSON.stringify({ few, many }));
   assert.deepEqual([few.busy.named, few.idle.named], [1, 0]);
   assert.ok(few.busy.visits > 0);

@@ -12,7 +12,7 @@ import { RegistryClient } from '../../../../mirror/sync/registry-client.ts';
 import { planSchemas } from '../../../../mirror/sync/schema-plan.ts';
 import { portableProperties, registryUserKey } from '../../../../mirror/sync/source-connection.ts';
 import { SourceSchemas } from '../../../../mirror/sync/source-schemas.ts';
-import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
 
 function schema(subject: string, version: number, id: number, more: Partial<SchemaVersion> = {}): SchemaVersion {
   return { subject, version, id, schemaType: 'AVRO', schema: `"type ${id}"`, references: [], deleted: false, ...more };
@@ -108,7 +108,7 @@ test('known versions are not read again, unless the subject was deleted and regi
 });
 
 test('a registry is read over TLS with a password, and failures give clear errors without secrets', async (t) => {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const { key, chain } = certificates.material('registry', ['127.0.0.1']);
   let throttledCount = 0;
   const listener: RequestListener = ({ url, headers }, response) => {

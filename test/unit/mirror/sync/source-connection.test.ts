@@ -5,12 +5,12 @@ import { test } from 'node:test';
 import { portableProperties, sourceSettings } from '../../../../mirror/sync/source-connection.ts';
 import { jaas } from '../../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
-import { TrialCertificates } from '../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
 
 const plain = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN' };
 
 test('key stores are converted to PEM, and irrelevant configs are dropped', async () => {
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const stores = certificates.properties(certificates.keyStore('mirror'));
   const others = { 'ssl.endpoint.identification.algorithm': '', 'sasl.jaas.config': 'unused', 'linger.ms': '5' };
   const properties = await portableProperties({ 'security.protocol': 'ssl', ...stores, ...others });

@@ -28,9 +28,9 @@ function topic(id: string | null, configs: Record<string, string> = {}, partitio
 }
 
 test("patterns match whole names, and never the brokers' own topics", () => {
-  const isTopic = topicSelection({ topicsInclude: ['orders', '\\p{Punct}.*'], topicsExclude: ['_tmp.*'] });
+  const matchesTopic = topicSelection({ topicsInclude: ['orders', '\\p{Punct}.*'], topicsExclude: ['_tmp.*'] });
   const names = ['orders', 'orders2', '_schemas', '_tmp1', '__own', '__consumer_offsets', '__remote_log_metadata'];
-  assert.deepEqual(names.filter(isTopic), ['orders', '_schemas', '__own']);
+  assert.deepEqual(names.filter(matchesTopic), ['orders', '_schemas', '__own']);
   assert.deepEqual(['a', 'ab'].filter(groupSelection({ groupsInclude: ['a.*'], groupsExclude: ['a'] })), ['ab']);
   assert.equal(groupSelection({ groupsInclude: [], groupsExclude: [] })('a'), false);
 });

@@ -33,27 +33,27 @@ function runOf(more: Partial<RunSettings> = {}) {
 }
 
 /** Three of six partitions have to go to broker 2: 3 GB, or 300 s at the throttle. */
-function lopsided(inBytesPerSecond = 0): SimulatedCluster {
+function unbalancedCluster(inBytesPerSecond = 0): SimulatedCluster {
   const partitions = Array.from({ length: 6 }, (_, at) => partition(at, [1], { sizeBytes: 1e9, inBytesPerSecond }));
   return new SimulatedCluster({ brokers: [broker(1), broker(2)], partitions }, new SeededRandom(1));
 }
 
-function assertTidy(cluster: SimulatedCluster, about = ''): void {
+function assertNoLeftovers(cluster: SimulatedCluster, about = ''): void {
   assert.deepEqual([cluster.rate, cluster.throttledNames.size, cluster.moving.size], [Infinity, 0, 0], about);
 }
 
 test('a run takes the planned time, even while producers write faster than the throttle', async () => {
-  const cluster = lopsided(2e7);
+  const cluster = unbalancedCluster(2e7);
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
   assert.equal(lines[1], '3 moves with 3 GB to copy, and 3 changes of leader: at least 5 min at 10 MB/s.');
   assert.equal(lines.at(-1), '3 of 3 done, 3 GB of 3 GB copied');
   assert.ok(Math.abs(cluster.nowMs() - settings.sampleMs - 5 * minuteMs) < 10_000);
-  assertTidy(cluster);
+  assertNoLeftovers(cluster);
 });
 
 test('the estimate uses the measured rate if that is below the throttle', async () => {
-  const cluster = lopsided();
+  const cluster = unbalancedCluster();
   cluster.networkBytesPerSecond = 2e6;
   const ends: number[] = [];
   const say = (line: string): void => {
@@ -67,7 +67,7 @@ test('the estimate uses the measured rate if that is below the throttle', async 
 });
 
 test('slow responses lower the throttle, and it recovers afterwards', async () => {
-  const cluster = lopsided();
+  const cluster = unbalancedCluster();
   cluster.responseTimeMs = () =>
     cluster.rate > 5e6 && cluster.nowMs() < minuteMs && cluster.moving.size > 0 ? 1500 : 1;
   const { settings, lines } = runOf();
@@ -94,14 +94,14 @@ const troubles: readonly (readonly [RegExp, (cluster: SimulatedCluster) => void]
 ];
 for (const [reason, happen] of troubles) {
   test(`a run stops and cleans up: ${reason.source}`, async () => {
-    const cluster = lopsided();
+    const cluster = unbalancedCluster();
     cluster.after(2.5 * minuteMs, () => happen(cluster));
     await assert.rejects(
       balanceOnce(cluster, runOf().settings),
       (error) => error instanceof RunStopped && reason.test(error.message),
     );
     assert.deepEqual(cluster.finished, ['t-0']);
-    assertTidy(cluster);
+    assertNoLeftovers(cluster);
   });
 }
 
@@ -116,7 +116,7 @@ test('a move is not cancelled if its new replica is needed for the minimum ISR',
 });
 
 test('the moves of a killed run are finished by the next, and those of another command are left alone', async () => {
-  const cluster = lopsided();
+  const cluster = unbalancedCluster();
   cluster.after(minuteMs, () => (cluster.isCutOff = true));
   await assert.rejects(balanceOnce(cluster, runOf().settings), /The throttle may still be set/);
   cluster.isCutOff = false;
@@ -129,11 +129,11 @@ test('the moves of a killed run are finished by the next, and those of another c
     cluster.begun.map(({ name }) => name),
     ['t-0', 't-1', 't-2'],
   );
-  assertTidy(cluster);
+  assertNoLeftovers(cluster);
 });
 
 test('a partition that is deleted after the plan was made is left out', async () => {
-  const cluster = lopsided();
+  const cluster = unbalancedCluster();
   cluster.after(minuteMs, () => cluster.partitions.delete('t-2'));
   const { settings, lines } = runOf();
   await balanceOnce(cluster, settings);
@@ -170,7 +170,7 @@ test('despite interruptions, kills and broker losses, runs balance the cluster a
       if (cluster.rate === Infinity) await cluster.sleep(1000);
     }
     const { brokers, partitions } = cluster.state;
-    assertTidy(cluster, `seed ${seed}`);
+    assertNoLeftovers(cluster, `seed ${seed}`);
     assert.ok(
       partitions.every(({ replicas }) => !replicas.includes(leaving[0])),
       `seed ${seed}`,
@@ -182,7 +182,7 @@ test('despite interruptions, kills and broker losses, runs balance the cluster a
 });
 
 /** Runs `auto` for a day, and returns the moves of its second half. */
-async function aDay(cluster: SimulatedCluster): Promise<string[]> {
+async function runForADay(cluster: SimulatedCluster): Promise<string[]> {
   const { settings, interrupt } = runOf({ bytesPerSecond: 1e10 });
   const startMs = cluster.nowMs();
   cluster.after(24 * 60 * minuteMs, interrupt);
@@ -203,10 +203,10 @@ test('auto converges under noisy loads, with many small partitions and with a fe
     cluster.noise = 0.1;
     cluster.after(100 * minuteMs, () => cluster.kill(2));
     cluster.after(200 * minuteMs, () => cluster.revive(2));
-    const moved = await aDay(cluster);
+    const moved = await runForADay(cluster);
     assert.equal(new Set(moved).size, moved.length, `seed ${seed} moves a partition to and fro`);
     late += moved.length;
-    assertTidy(cluster, `seed ${seed}`);
+    assertNoLeftovers(cluster, `seed ${seed}`);
   }
   assert.ok(late <= seeds, `${late} late moves`);
 });
@@ -219,10 +219,10 @@ test('auto ignores a short spike, and follows a lasting change', async () => {
   };
   cluster.after(100 * minuteMs, setFirstBroker(2e6));
   cluster.after(130 * minuteMs, setFirstBroker(1e6));
-  await aDay(cluster);
+  await runForADay(cluster);
   assert.equal(cluster.begun.length, 0);
   cluster.after(100 * minuteMs, setFirstBroker(2e6));
-  assert.deepEqual(await aDay(cluster), []);
+  assert.deepEqual(await runForADay(cluster), []);
   const [first, second] = [1, 2].map((id) =>
     sumOf(cluster.state.partitions, (each) => (each.leader === id ? each.outBytesPerSecond : 0)),
   );

@@ -1,10 +1,10 @@
 /** An in-memory cluster whose clock only advances in `sleep`. Reassignments follow the real controller's rules. */
 import assert from 'node:assert/strict';
 import { completedReassignment, planReassignment } from '#engine/controller/reassignment.ts';
-import { partitionName } from '../../../../client/ask-leaders.ts';
+import { partitionName } from '../../../../client/call-leaders.ts';
 import type { TopicPartition } from '../../../../client/cluster.ts';
 import { NoResponse } from '../../../../client/errors.ts';
-import type { OngoingReassignment, RefusedReassignment } from '../../../../client/reassignments.ts';
+import type { OngoingReassignment, RejectedReassignment } from '../../../../client/reassignments.ts';
 import {
   addingBrokers,
   type PlannedReassignment,
@@ -174,7 +174,7 @@ export class SimulatedCluster implements ReassignableCluster {
     };
   }
 
-  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RefusedReassignment[]> {
+  async reassign(partitions: Parameters<ReassignableCluster['reassign']>[0]): Promise<RejectedReassignment[]> {
     this.arrive();
     for (const { topic, partition, replicas: target } of partitions) {
       const name = partitionName({ topic, partition });

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReadRecord } from '../../../../client/read-records.ts';
+import type { ConsumerRecord } from '../../../../client/read-records.ts';
 import { compareRecords } from '../../../../operations/mirror/compare-records.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
-function record(offset: number, key: string, value: string | null): ReadRecord {
+function record(offset: number, key: string, value: string | null): ConsumerRecord {
   const place = { topic: 't', partition: 0, offset, timestampMs: 1, timestampType: 'CreateTime' } as const;
   return { ...place, key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [] };
 }
 
-async function* iterate(records: readonly ReadRecord[]): AsyncGenerator<ReadRecord, void> {
+async function* iterate(records: readonly ConsumerRecord[]): AsyncGenerator<ConsumerRecord, void> {
   yield* records;
 }
 
-async function differenceOf(source: readonly ReadRecord[], local: readonly ReadRecord[], isCompacted = false) {
+async function differenceOf(source: readonly ConsumerRecord[], local: readonly ConsumerRecord[], isCompacted = false) {
   const { difference } = await compareRecords(iterate(source), iterate(local), isCompacted);
   return difference && `${difference.offset}: ${difference.what}`;
 }
@@ -38,14 +38,14 @@ test('compaction on either side does not count as a difference, but a lost or re
   await fc.assert(
     fc.asyncProperty(entries, fc.nat(12), fc.nat(12), async (written, cleanedThere, cleanedHere) => {
       const log = written.map(([key, value], offset) => record(offset, key, value));
-      const isLive = ({ offset, value }: ReadRecord) =>
+      const isLive = ({ offset, value }: ConsumerRecord) =>
         value !== null && written.findLastIndex(([key]) => key === written[offset][0]) === offset;
       const [source, local] = [cleanedThere, cleanedHere].map((end) =>
         log.filter((each) => each.offset >= end || isLive(each)),
       );
       assert.equal(await differenceOf(source, local, true), null);
       for (const live of log.filter(isLive)) {
-        const without = (records: ReadRecord[]) => records.filter((each) => each !== live);
+        const without = (records: ConsumerRecord[]) => records.filter((each) => each !== live);
         assert.equal(
           await differenceOf(source, without(local), true),
           `${live.offset}: only the source has the record`,

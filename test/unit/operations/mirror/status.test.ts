@@ -4,12 +4,12 @@ import { defaultOptions } from '../../../../cli/millrace/mirror/options.ts';
 import type { MirrorDefinition } from '../../../../engine/base/mirror.ts';
 import type { FailureReason, MirroredTopicReport } from '../../../../engine/protocol/mirror-report.ts';
 import type { BrokerMirrors } from '../../../../operations/mirror/brokers.ts';
-import { firstDefinition } from '../../../../operations/mirror/definitions.ts';
+import { initialDefinition } from '../../../../operations/mirror/definitions.ts';
 import { mirrorProblems } from '../../../../operations/mirror/problems.ts';
 import { fenceBlockers, localBlockers } from '../../../../operations/mirror/promotion.ts';
 import { mirrorStatus } from '../../../../operations/mirror/status.ts';
 
-const definition = firstDefinition({ ...defaultOptions, bootstrapServers: 'old:9092', topicsInclude: ['.*'] }, 'id');
+const definition = initialDefinition({ ...defaultOptions, bootstrapServers: 'old:9092', topicsInclude: ['.*'] }, 'id');
 const partitions = [1, 2].map((leader, partition) => {
   return { partition, leader, leaderEpoch: 0, replicas: [leader], inSyncReplicas: [leader] };
 });

@@ -45,7 +45,7 @@ const good: History = {
 };
 
 const kinds = (history: History) => checkHistory(history).map(({ kind }) => kind);
-const found = (change: Partial<History>, ...expected: FindingKind[]) => {
+const assertFindings = (change: Partial<History>, ...expected: FindingKind[]) => {
   assert.deepEqual(kinds({ ...good, ...change }), expected);
 };
 const finalReads = (...values: readonly string[]) => new Map([...good.finalReads, [0, reads(...values)] as const]);
@@ -56,53 +56,53 @@ test('a good history has no findings', () => {
 });
 
 test('a missing acknowledged record is reported as lost, or as unseen if it is at the end', () => {
-  found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 1)] }, 'lost', 'inconsistent-offset');
-  found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 4)] }, 'unseen');
-  found({ ...withoutReplicas, sends: [...good.sends, send(3, 7, ['q'], 0)] }, 'unseen');
-  found({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], -1)] }, 'lost');
+  assertFindings({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 1)] }, 'lost', 'inconsistent-offset');
+  assertFindings({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], 4)] }, 'unseen');
+  assertFindings({ ...withoutReplicas, sends: [...good.sends, send(3, 7, ['q'], 0)] }, 'unseen');
+  assertFindings({ ...withoutReplicas, sends: [...good.sends, send(3, 0, ['q'], -1)] }, 'lost');
 });
 
 test('a record with an unknown outcome may be present or absent', () => {
-  found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x') });
+  assertFindings({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x') });
 });
 
 test('a value at two offsets is a duplicate', () => {
-  found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'c') }, 'duplicate');
+  assertFindings({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'c') }, 'duplicate');
 });
 
 test('two values at one offset are inconsistent, wherever they were seen', () => {
-  found({ polls: [poll(1, 0, [0, 'c'])] }, 'inconsistent-offset');
-  found({ sends: good.sends.with(1, send(2, 0, ['x'], 3)) }, 'inconsistent-offset');
+  assertFindings({ polls: [poll(1, 0, [0, 'c'])] }, 'inconsistent-offset');
+  assertFindings({ sends: good.sends.with(1, send(2, 0, ['x'], 3)) }, 'inconsistent-offset');
 });
 
 test('order is checked within a producer, but not across producers', () => {
   const told = { kind: 'acknowledged', offset: -1 } as const;
   const sends = good.sends.map((each) => ({ ...each, outcome: each.values[0] === 'y' ? each.outcome : told }));
-  found({ ...withoutReplicas, sends, finalReads: finalReads('a', 'c', 'x', 'b') }, 'reordered');
-  found({ ...withoutReplicas, sends, finalReads: finalReads('x', 'a', 'b', 'c') });
+  assertFindings({ ...withoutReplicas, sends, finalReads: finalReads('a', 'c', 'x', 'b') }, 'reordered');
+  assertFindings({ ...withoutReplicas, sends, finalReads: finalReads('x', 'a', 'b', 'c') });
 });
 
 test('a consumer neither rewinds nor skips records', () => {
-  found({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(1, 0, [1, 'b'])] }, 'poll-back');
-  found({ polls: [poll(1, 0, [0, 'a']), poll(1, 0, [2, 'x'])] }, 'poll-skip');
-  found({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(2, 0, [1, 'b']), poll(3, 0, [2, 'x'])] });
-  found({ polls: [poll(1, 0, [0, 'a']), poll(2, 0, [2, 'x'])] }, 'poll-skip');
-  found({ polls: [poll(1, 0, [1, 'b'])] }, 'poll-skip');
+  assertFindings({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(1, 0, [1, 'b'])] }, 'poll-back');
+  assertFindings({ polls: [poll(1, 0, [0, 'a']), poll(1, 0, [2, 'x'])] }, 'poll-skip');
+  assertFindings({ polls: [poll(1, 0, [0, 'a'], [1, 'b']), poll(2, 0, [1, 'b']), poll(3, 0, [2, 'x'])] });
+  assertFindings({ polls: [poll(1, 0, [0, 'a']), poll(2, 0, [2, 'x'])] }, 'poll-skip');
+  assertFindings({ polls: [poll(1, 0, [1, 'b'])] }, 'poll-skip');
   const holes = new Map([...good.finalReads, [0, good.finalReads.get(0)!.toSpliced(1, 1)] as const]);
   const sends = good.sends.with(0, send(1, 0, ['a'], 0));
-  found({ sends, finalReads: holes, polls: [poll(1, 0, [0, 'a'], [2, 'x'])] });
+  assertFindings({ sends, finalReads: holes, polls: [poll(1, 0, [0, 'a'], [2, 'x'])] });
 });
 
 test('unsent and rejected records must not appear', () => {
-  found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'nobody') }, 'phantom');
-  found({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'y') }, 'refused-but-written');
-  found({ polls: [poll(1, 1, [0, 'z'], [1, 'a'])] }, 'phantom');
+  assertFindings({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'nobody') }, 'phantom');
+  assertFindings({ ...withoutReplicas, finalReads: finalReads('a', 'b', 'x', 'c', 'y') }, 'refused-but-written');
+  assertFindings({ polls: [poll(1, 1, [0, 'z'], [1, 'a'])] }, 'phantom');
 });
 
 test('replicas must have the same records and end offset', () => {
-  found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 2: 'f' })] }, 'diverged');
-  found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd' }, 2)] }, 'diverged');
-  found({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 1: 'g', 2: 'e' })] }, 'diverged');
+  assertFindings({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 2: 'f' })] }, 'diverged');
+  assertFindings({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd' }, 2)] }, 'diverged');
+  assertFindings({ replicas: [log(1, { 0: 'd', 2: 'e' }), log(2, { 0: 'd', 1: 'g', 2: 'e' })] }, 'diverged');
   const trimmed = { ...log(2, { 2: 'e' }), startOffset: 2 };
-  found({ replicas: [log(1, { 0: 'd', 2: 'e' }), trimmed] });
+  assertFindings({ replicas: [log(1, { 0: 'd', 2: 'e' }), trimmed] });
 });

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { Piscina } from 'piscina';
 import { compressionCodec } from '../../../../engine/base/codec.ts';
-import { type CompletedBatch, takeCompleted } from '../../../../engine/log/validation/complete-batch.ts';
+import { applyCompleted, type CompletedBatch } from '../../../../engine/log/validation/complete-batch.ts';
 import { ValidationResult } from '../../../../engine/log/validation/validation-types.ts';
 import { errorCode } from '../../../../engine/protocol/errors.ts';
 import * as view from '../../../../engine/protocol/records/batch-view.ts';
@@ -51,7 +51,7 @@ test('a large compressed batch is validated and left unchanged', async () => {
     const completed = await deep({ batch: shared(batch), config, nowMs });
     assert.equal(completed.status, 'ok', completed.reason);
     assert.equal(completed.replacement, null);
-    takeCompleted(completed, out);
+    applyCompleted(completed, out);
     assert.equal(out.recordCount, 2000);
     assert.equal(out.maxTimestampMs, 1_700_000_001_999);
     assert.equal(out.batchBytes, batch.length);

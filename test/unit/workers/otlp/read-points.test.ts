@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClientMetrics, clientMetricLimits, type PushedPoint } from '#engine/metrics/client-metrics.ts';
-import { type MetricFamily, pageOf } from '#engine/metrics/exposition.ts';
+import { type MetricFamily, renderFamilies } from '#engine/metrics/exposition.ts';
 import { readPoints } from '#workers/otlp/read-points.ts';
 import { writeRequest } from '#workers/otlp/write-request.ts';
 import { Scrape } from '../../../support/nodes/read-metrics.ts';
@@ -65,7 +65,7 @@ test("after any push, even a corrupt one, the page parses in both formats and us
       const clients = new ClientMetrics(100, readPoints);
       clients.take({ ...push, clientId: '"\n', metrics }, 0);
       for (const format of ['text', 'openmetrics'] as const) {
-        const { samples } = new Scrape(`# EOF\n${pageOf(clients.families(0), format)}`);
+        const { samples } = new Scrape(`# EOF\n${renderFamilies(clients.families(0), format)}`);
         assert.ok(
           samples.every(({ name, labels }) => name.startsWith('client_') && labels.user === 'u' && !('le' in labels)),
         );
@@ -92,7 +92,7 @@ test('long texts are truncated, and a series with many of them is left out', () 
   const samples = [labels.slice(0, 1), labels].map((own) => ({ suffix: '', labels: own, value: 1 }));
   const clients = new ClientMetrics(100, readPoints);
   clients.take({ ...push, metrics: writeRequest([{ name: 'a', type: 'gauge', help: '', samples }], origin) }, 0);
-  const kept = new Scrape(pageOf(clients.families(0), 'text')).samples;
+  const kept = new Scrape(renderFamilies(clients.families(0), 'text')).samples;
   assert.deepEqual([kept.map((sample) => sample.labels.label0), clients.pushes.partial], [[long.slice(0, 200)], 1]);
 });
 

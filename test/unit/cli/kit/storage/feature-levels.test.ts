@@ -4,7 +4,7 @@ import { CommandError } from '../../../../../cli/kit/command-error.ts';
 import {
   type FeatureFlags,
   featureDependencies,
-  firstLevels,
+  initialLevels,
   parseFeatureLevel,
   versionMapping,
 } from '../../../../../cli/kit/storage/feature-levels.ts';
@@ -16,7 +16,7 @@ const flags = (features: readonly string[], rest: Partial<FeatureFlags> = {}): F
   ...rest,
 });
 
-function refuses(run: () => unknown, message: string | RegExp): void {
+function assertRejects(run: () => unknown, message: string | RegExp): void {
   assert.throws(run, (error) => {
     assert.ok(error instanceof CommandError, String(error));
     if (typeof message === 'string') assert.equal(error.message, message);
@@ -27,7 +27,7 @@ function refuses(run: () => unknown, message: string | RegExp): void {
 
 test('a new cluster starts with the feature levels of its release, plus any overrides', () => {
   const shown = (given: FeatureFlags) => {
-    const { recorded, kraftVersion } = firstLevels(given);
+    const { recorded, kraftVersion } = initialLevels(given);
     return `${recorded.map(({ name, level }) => `${name}=${level}`).join(' ')} kraft=${kraftVersion}`;
   };
   const rest = 'share.version=2 streams.version=1 transaction.version=2';
@@ -44,33 +44,45 @@ test('a new cluster starts with the feature levels of its release, plus any over
 });
 
 test('invalid feature levels are rejected', () => {
-  refuses(() => firstLevels(flags(['foo=1'])), /^Unsupported feature: foo\. Supported features are: eligible\./);
-  refuses(() => firstLevels(flags(['group.version=9'])), 'No feature:group.version with feature level 9');
-  refuses(() => firstLevels(flags(['metadata.version=34'])), 'metadata.version 4.5-IV0 is not yet stable.');
-  refuses(() => firstLevels(flags(['metadata.version=6'])), /^No MetadataVersion with feature level 6\. .* 7 to 34\.$/);
-  refuses(() => firstLevels(flags(['kraft.version=0'])), /^Cannot set kraft\.version to 0 if/);
-  refuses(
-    () => firstLevels(flags(['kraft.version=1'], { isDynamic: false })),
+  assertRejects(
+    () => initialLevels(flags(['foo=1'])),
+    /^Unsupported feature: foo\. Supported features are: eligible\./,
+  );
+  assertRejects(() => initialLevels(flags(['group.version=9'])), 'No feature:group.version with feature level 9');
+  assertRejects(() => initialLevels(flags(['metadata.version=34'])), 'metadata.version 4.5-IV0 is not yet stable.');
+  assertRejects(
+    () => initialLevels(flags(['metadata.version=6'])),
+    /^No MetadataVersion with feature level 6\. .* 7 to 34\.$/,
+  );
+  assertRejects(() => initialLevels(flags(['kraft.version=0'])), /^Cannot set kraft\.version to 0 if/);
+  assertRejects(
+    () => initialLevels(flags(['kraft.version=1'], { isDynamic: false })),
     /^Cannot set kraft\.version to 1 unless/,
   );
-  refuses(
-    () => firstLevels(flags(['eligible.leader.replicas.version=1'], { release: '3.9' })),
+  assertRejects(
+    () => initialLevels(flags(['eligible.leader.replicas.version=1'], { release: '3.9' })),
     'eligible.leader.replicas.version could not be set to 1 because it depends on metadata.version level 23',
   );
-  refuses(() => firstLevels(flags(['metadata.version=20'], { release: '3.7' })), /^Use --release-version instead/);
-  refuses(() => firstLevels(flags([], { release: '4.5-IV0' })), /^Unknown metadata\.version '4\.5-IV0'\. .*4\.4-IV2$/);
+  assertRejects(
+    () => initialLevels(flags(['metadata.version=20'], { release: '3.7' })),
+    /^Use --release-version instead/,
+  );
+  assertRejects(
+    () => initialLevels(flags([], { release: '4.5-IV0' })),
+    /^Unknown metadata\.version '4\.5-IV0'\. .*4\.4-IV2$/,
+  );
   for (const text of ['group.version', 'group.version=', 'group.version=x', 'group.version=40000']) {
-    refuses(() => parseFeatureLevel(text), /^Can't parse feature=level string/);
+    assertRejects(() => parseFeatureLevel(text), /^Can't parse feature=level string/);
   }
 });
 
 test('releases and dependencies are looked up', () => {
   assert.equal(versionMapping('3.9')[0], 'metadata.version=21 (3.9)');
   assert.equal(versionMapping('4.5-IV0')[0], 'metadata.version=34 (4.5-IV0)');
-  refuses(() => versionMapping('4.5'), /^Unknown metadata\.version '4\.5'/);
+  assertRejects(() => versionMapping('4.5'), /^Unknown metadata\.version '4\.5'/);
   assert.deepEqual(featureDependencies({ name: 'eligible.leader.replicas.version', level: 1 }), [
     'eligible.leader.replicas.version=1 requires:',
     '    metadata.version=23 (4.0-IV1)',
   ]);
-  refuses(() => featureDependencies({ name: 'foo', level: 1 }), 'Unknown feature: foo');
+  assertRejects(() => featureDependencies({ name: 'foo', level: 1 }), 'Unknown feature: foo');
 });

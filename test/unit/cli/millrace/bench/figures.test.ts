@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { percentile, show, spread } from '../../../../../cli/millrace/bench/results/figures.ts';
+import { formatNumber, percentile, spread } from '../../../../../cli/millrace/bench/results/figures.ts';
 
 test('the median and quartiles are computed from the samples', () => {
   assert.deepEqual(spread([5, 1, 3]), { median: 3, low: 2, high: 4, rounds: 3 });
@@ -16,5 +16,5 @@ test('a percentile is the value that the given fraction of samples does not exce
 });
 
 test('figures are shown with three digits', () => {
-  assert.deepEqual([1234.56, 12.345, 0.012345, 0, Number.NaN].map(show), ['1,235', '12.3', '0.0123', '0', '-']);
+  assert.deepEqual([1234.56, 12.345, 0.012345, 0, Number.NaN].map(formatNumber), ['1,235', '12.3', '0.0123', '0', '-']);
 });

@@ -3,28 +3,28 @@ import { test } from 'node:test';
 import { minPValue, rankTest } from '../../../../../cli/millrace/bench/results/rank-test.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
-const near = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
+const assertClose = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
 
 test('p-values are correct for disjoint, identical and touching samples', () => {
-  near(rankTest([1, 2, 3], [4, 5, 6]), 2 / 20);
-  near(rankTest([1, 2, 3, 4, 5, 6, 7], [8, 9, 10, 11, 12, 13, 14]), 2 / 3432);
-  near(rankTest([1, 2, 3], [1, 2, 3]), 1);
-  near(rankTest([5, 5, 5], [5, 5, 5]), 1);
-  near(rankTest([1, 2, 4], [3, 5, 6]), 4 / 20);
-  near(rankTest([1], []), 1);
+  assertClose(rankTest([1, 2, 3], [4, 5, 6]), 2 / 20);
+  assertClose(rankTest([1, 2, 3, 4, 5, 6, 7], [8, 9, 10, 11, 12, 13, 14]), 2 / 3432);
+  assertClose(rankTest([1, 2, 3], [1, 2, 3]), 1);
+  assertClose(rankTest([5, 5, 5], [5, 5, 5]), 1);
+  assertClose(rankTest([1, 2, 4], [3, 5, 6]), 4 / 20);
+  assertClose(rankTest([1], []), 1);
 });
 
 test('disjoint samples have the smallest p-value', () => {
-  near(minPValue(7, 7), 2 / 3432);
-  near(minPValue(1, 1), 1);
+  assertClose(minPValue(7, 7), 2 / 3432);
+  assertClose(minPValue(1, 1), 1);
 });
 
 test('the p-value is the fraction of permutations that are at least as extreme', () => {
   const values = fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(values, values, (a, b) => {
-      near(rankTest(a, b), byEnumeration(a, b));
-      near(rankTest(a, b), rankTest(b, a));
+      assertClose(rankTest(a, b), byEnumeration(a, b));
+      assertClose(rankTest(a, b), rankTest(b, a));
     }),
   );
 });

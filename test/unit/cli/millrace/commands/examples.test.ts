@@ -31,7 +31,7 @@ function callsIn(line: string): string[][] {
 }
 
 /** The error that `millrace` would report for these arguments, or null. */
-function faultIn(words: readonly string[]): string | null {
+function usageErrorIn(words: readonly string[]): string | null {
   let command = newProgram();
   const rest = [...words];
   const global = command.options.flatMap(({ long, short }) => [long, short]);
@@ -62,7 +62,7 @@ test('the help text of every command has an example', () => {
     command.outputHelp();
     assert.match(text, /\nExamples:\n {2}\S/, path);
     for (const line of text.slice(text.indexOf('\nExamples:\n')).split('\n')) {
-      for (const words of callsIn(line)) assert.equal(faultIn(words), null, line);
+      for (const words of callsIn(line)) assert.equal(usageErrorIn(words), null, line);
     }
     for (const each of command.commands) visit(each, `${path} ${each.name()}`);
   };
@@ -75,7 +75,7 @@ test('the commands in the docs exist', () => {
     for (const line of readFileSync(join(root, file), 'utf8').split('\n')) {
       if (!line.startsWith('    ')) continue;
       for (const words of callsIn(line)) {
-        assert.equal(faultIn(words), null, `${file}: ${line}`);
+        assert.equal(usageErrorIn(words), null, `${file}: ${line}`);
         count++;
       }
     }

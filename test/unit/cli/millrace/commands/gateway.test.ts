@@ -8,7 +8,7 @@ import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
 import { run } from '../../../../../cli/millrace/main.ts';
 import { freePort } from '../../../../support/nodes/free-port.ts';
-import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 import { eventually } from '../../../../support/nodes/until.ts';
 
 test('the gateway exits on a signal before any broker has responded', { timeout: 30_000 }, async () => {
@@ -31,7 +31,7 @@ test('the gateway uses its certificate for remote clients only if configured to,
   const broker = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(broker, 'listening');
   t.after(() => broker.close());
-  const certificates = new TrialCertificates();
+  const certificates = new TestCertificates();
   const file = join(certificates.directory, 'gateway.properties');
   const properties = `security.protocol=SSL\nssl.keystore.location=${certificates.keyStore('gateway')}\ndefault.api.timeout.ms=500\n`;
   let said = '';

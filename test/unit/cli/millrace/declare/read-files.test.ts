@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { aclOperation, aclPattern, aclResource } from '#engine/security/acl-codes.ts';
 import { CommandError } from '../../../../../cli/kit/command-error.ts';
-import type { Declared } from '../../../../../cli/millrace/declare/declared.ts';
+import type { DesiredState } from '../../../../../cli/millrace/declare/desired-state.ts';
 import { readFiles } from '../../../../../cli/millrace/declare/read-files.ts';
 import { makeTempDir } from '../../../../support/nodes/temp-dir.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 const home = makeTempDir();
 
-function read(text: string | Uint8Array, secrets?: string): Declared {
+function read(text: string | Uint8Array, secrets?: string): DesiredState {
   writeFileSync(join(home, 'a.yaml'), text);
   return readFiles([join(home, 'a.yaml')], secrets);
 }
 
-function rulesOf({ rules }: Declared): string[] {
+function rulesOf({ rules }: DesiredState): string[] {
   const nameOf = (codes: object, code: number) => Object.entries(codes).find(([, each]) => each === code)![0];
   return Array.from(rules.values(), (rule) => {
     const resource = `${nameOf(aclResource, rule.resourceType)} ${rule.resourceName}`;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { resized } from '../../../../../cli/millrace/declare/kinds/replication.ts';
+import { resizeReplicas } from '../../../../../cli/millrace/declare/kinds/replication.ts';
 
 const racks = new Map([1, 2, 3, 4].map((id) => [id, id < 3 ? 'cellar' : 'attic']));
 
@@ -10,13 +10,13 @@ function partition(replicas: number[], leader: number, inSyncReplicas = replicas
 
 test('new replicas go to the other rack, and to its brokers in turn', () => {
   const placing = { racks, loads: new Map([[1, 3]]) };
-  const grown = [0, 1, 2].map(() => resized(partition([1], 1), 2, placing).join());
+  const grown = [0, 1, 2].map(() => resizeReplicas(partition([1], 1), 2, placing).join());
   assert.deepEqual(grown, ['1,3', '1,4', '1,3']);
 });
 
 test('the leader and in-sync replicas are kept in order', () => {
   const placing = { racks, loads: new Map() };
-  assert.deepEqual(resized(partition([1, 2, 3], 2), 2, placing), [2, 3]);
-  assert.deepEqual(resized(partition([1, 2, 3], 2, [1, 2]), 2, placing), [1, 2]);
-  assert.deepEqual(resized(partition([1, 2, 3], -1, [3]), 1, placing), [3]);
+  assert.deepEqual(resizeReplicas(partition([1, 2, 3], 2), 2, placing), [2, 3]);
+  assert.deepEqual(resizeReplicas(partition([1, 2, 3], 2, [1, 2]), 2, placing), [1, 2]);
+  assert.deepEqual(resizeReplicas(partition([1, 2, 3], -1, [3]), 1, placing), [3]);
 });

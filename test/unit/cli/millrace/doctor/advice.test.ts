@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nameAddress } from '../../../../../cli/millrace/doctor/advice.ts';
+import { advertisedListenerAdvice } from '../../../../../cli/millrace/doctor/advice.ts';
 
 test('the advice gives the config line to set, and its location', () => {
   const asked = { host: 'broker1.example.com', port: 9092 };
-  const local = nameAddress(
+  const local = advertisedListenerAdvice(
     asked,
     { nodeId: 1, host: 'localhost', port: 9092 },
     { file: '/etc/kafka/a.properties', line: 7 },
@@ -12,10 +12,10 @@ test('the advice gives the config line to set, and its location', () => {
   assert.match(local, /^localhost always refers to the local machine/);
   assert.match(local, /In \/etc\/kafka\/a\.properties, line 7,/);
   assert.match(local, /: advertised\.listeners=PLAINTEXT:\/\/broker1\.example\.com:9092 /);
-  const port = nameAddress(asked, { nodeId: 2, host: 'broker1.example.com', port: 19092 }, null);
+  const port = advertisedListenerAdvice(asked, { nodeId: 2, host: 'broker1.example.com', port: 19092 }, null);
   assert.match(port, /In the properties file of node 2, .*PLAINTEXT:\/\/broker1\.example\.com:9092 /);
   assert.match(
-    nameAddress(asked, { nodeId: 2, host: 'b', port: 1 }, { file: 'f', line: null }),
+    advertisedListenerAdvice(asked, { nodeId: 2, host: 'b', port: 1 }, { file: 'f', line: null }),
     /the key is not set yet/,
   );
 });

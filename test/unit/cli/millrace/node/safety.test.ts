@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { twoVotersWarning } from '../../../../../cli/millrace/commands/maintenance-status.ts';
 import type { QuorumMember } from '../../../../../client/quorum.ts';
-import { lagOn, risksOfStop } from '../../../../../operations/node/safety.ts';
+import { laggingPartitions, risksOfStop } from '../../../../../operations/node/safety.ts';
 import { partition } from '../../../operations/balance/clusters.ts';
 
 function member(id: number, more: Partial<QuorumMember> = {}): QuorumMember {
@@ -47,7 +47,7 @@ test('a replica without a leader to copy from is not waited for', () => {
     partition(1, [1], { inSync: [], leader: -1 }),
     partition(2, [1]),
   ];
-  assert.deepEqual(lagOn(1, partitions), [partitions[0]]);
+  assert.deepEqual(laggingPartitions(1, partitions), [partitions[0]]);
 });
 
 test('status warns of a quorum of two voters', () => {

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
 import { addOffset, type PlannedGroup } from '../../../../../cli/millrace/restore/groups.ts';
 import { RestorePointFinder } from '../../../../../cli/millrace/restore/restore-point.ts';
-import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+import { TransactionOutcomes } from '../../../../../cli/millrace/restore/transactions.ts';
 import type { Commit, GroupsPart } from '../../../../../operations/backup/manifest.ts';
 
 const place = { topic: 'a', partition: 0 };
-const none = new Outcomes([]);
+const none = new TransactionOutcomes([]);
 
 function partOf(commits: readonly Commit[], more: Partial<GroupsPart> = {}): GroupsPart {
   const known = { ...place, leaderEpoch: 2, metadata: 'm', logOffset: 0, history: commits.slice(0, -1) };
@@ -70,7 +70,7 @@ for (const step of [0, 1]) {
         const finder = new RestorePointFinder(atMs, 0, new Map(), true);
         finder.take({ kind: 'data', nextOffset: 1, timeMs: 80, producerId: 7n, producerEpoch: 0 });
         finder.take({ kind: 'commit', nextOffset: 2, timeMs: outputMs, producerId: 7n, producerEpoch: step });
-        const outcomes = new Outcomes([...finder.evidence(), ...evidenceIn(part, atMs)]);
+        const outcomes = new TransactionOutcomes([...finder.evidence(), ...evidenceIn(part, atMs)]);
         const isCommitted = finder.finish(outcomes).closings.every(({ isCommit }) => isCommit);
         return [isCommitted, positionsAt(part, null, atMs, outcomes)[0]!.commit?.offset];
       };

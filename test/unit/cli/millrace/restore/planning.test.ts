@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { choose } from '../../../../../cli/millrace/restore/choose.ts';
 import { displacedBackup } from '../../../../../cli/millrace/restore/clusters.ts';
-import { fitted, retentionRisks } from '../../../../../cli/millrace/restore/configs.ts';
-import { historyOf, joined } from '../../../../../cli/millrace/restore/history.ts';
+import { adaptToCluster, retentionRisks } from '../../../../../cli/millrace/restore/configs.ts';
+import { historyOf, mergeHistories } from '../../../../../cli/millrace/restore/history.ts';
 import { borrowable } from '../../../../../cli/millrace/restore/instant-restore.ts';
 import { markText, readMark } from '../../../../../cli/millrace/restore/progress-mark.ts';
 import { readTime } from '../../../../../cli/millrace/restore/time.ts';
@@ -175,20 +175,20 @@ const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffse
 
 test('between two backups, the earlier one supplies records that were later deleted or compacted', () => {
   const before = partition(segment(0, 9), segment(10, 19));
-  const history = joined(before, partition(segment(15, 29), segment(30, 39)), 5);
+  const history = mergeHistories(before, partition(segment(15, 29), segment(30, 39)), 5);
   assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
   assert.deepEqual(starts(history.segments), [0, 10, 15, 30]);
   assert.deepEqual(starts(borrowable(history, 40)), [0, 10], 'segments that overlap are copied');
-  assert.deepEqual(starts(joined(before, partition(segment(0, 14), segment(15, 29, 1)), 5).segments), [0, 15]);
+  assert.deepEqual(starts(mergeHistories(before, partition(segment(0, 14), segment(15, 29, 1)), 5).segments), [0, 15]);
   const open = { ...before, openTransactions: [{ producerId: '1', producerEpoch: 0, firstOffset: 18 }] };
-  const acrossGap = (atMs: number) => starts(joined(open, partition(segment(30, 39)), atMs).segments);
+  const acrossGap = (atMs: number) => starts(mergeHistories(open, partition(segment(30, 39)), atMs).segments);
   assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
 });
 
 test("a later backup's segments are not borrowed if their indexes lack the earlier leader epochs", () => {
   const [first, second, third] = [segment(0, 9), segment(10, 19, 1), segment(20, 29, 2)];
   const borrowed = (...later: SegmentEntry[]) =>
-    starts(borrowable(joined(partition(first, second), partition(...later), 5), 30));
+    starts(borrowable(mergeHistories(partition(first, second), partition(...later), 5), 30));
   assert.deepEqual(borrowed(first, second, third), [0, 10, 20]);
   assert.deepEqual(borrowed(second, third), [0, 10]);
 });
@@ -208,12 +208,12 @@ test('a smaller cluster gets fewer replicas, and a cluster without tiered storag
     'local.retention.ms': '1',
     'segment.ms': '9',
   };
-  const small = fitted(topic('a', 'a', { configs }), 1, false);
+  const small = adaptToCluster(topic('a', 'a', { configs }), 1, false);
   assert.deepEqual([small.replicationFactor, small.notes.length], [1, 3]);
   assert.deepEqual(Object.fromEntries(small.configs), { 'min.insync.replicas': '1', 'segment.ms': '9' });
-  const chosenFactor = fitted(topic('a', 'a', { replicationFactor: 1 }), 3, true, 3);
+  const chosenFactor = adaptToCluster(topic('a', 'a', { replicationFactor: 1 }), 3, true, 3);
   assert.deepEqual([chosenFactor.replicationFactor, chosenFactor.notes], [3, []]);
-  const same = fitted(topic('a', 'a', { configs }), 5, true);
+  const same = adaptToCluster(topic('a', 'a', { configs }), 5, true);
   assert.deepEqual([same.replicationFactor, Object.fromEntries(same.configs), same.notes], [3, configs, []]);
 });
 
@@ -224,7 +224,7 @@ test('a mirrored topic is restored as a writable one', () => {
     'millrace.mirror.start.ms': '1',
     'retention.ms': '5',
   };
-  const restored = fitted(topic('a', 'a', { configs }), 3, false);
+  const restored = adaptToCluster(topic('a', 'a', { configs }), 3, false);
   assert.deepEqual([...restored.configs.keys()], ['retention.ms']);
   assert.match(restored.notes[0]!, /restored as a writable topic/);
 });

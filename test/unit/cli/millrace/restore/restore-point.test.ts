@@ -1,33 +1,34 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  type BatchFacts,
+  type BatchInfo,
   type RestorePoint,
   RestorePointFinder,
 } from '../../../../../cli/millrace/restore/restore-point.ts';
-import { Outcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+import { TransactionOutcomes } from '../../../../../cli/millrace/restore/transactions.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
-type Written = Omit<BatchFacts, 'nextOffset'> & { readonly transaction?: number };
+type WrittenBatch = Omit<BatchInfo, 'nextOffset'> & { readonly transaction?: number };
 
-const batch = (kind: BatchFacts['kind'], timeMs: number, producerEpoch = 0, producerId = 7n): Written => {
+const batch = (kind: BatchInfo['kind'], timeMs: number, producerEpoch = 0, producerId = 7n): WrittenBatch => {
   return { kind, timeMs, producerEpoch, producerId };
 };
 
 /** Each batch has one offset. */
-function decide(logs: readonly (readonly Written[])[], atMs: number) {
+function decide(logs: readonly (readonly WrittenBatch[])[], atMs: number) {
   const finders = logs.map((log) => {
     const hasTransactions = log.some(({ kind }) => kind !== 'plain');
     const finder = new RestorePointFinder(atMs, 0, new Map(), hasTransactions);
     for (const [offset, each] of log.entries()) if (!finder.take({ ...each, nextOffset: offset + 1 })) break;
     return finder;
   });
-  const outcomes = new Outcomes(finders.flatMap((finder) => finder.evidence()));
+  const outcomes = new TransactionOutcomes(finders.flatMap((finder) => finder.evidence()));
   return { points: finders.map((finder) => finder.finish(outcomes)), isCertain: outcomes.isCertain(7n) };
 }
 
-const pointsAt = (logs: readonly (readonly Written[])[], atMs: number): RestorePoint[] => decide(logs, atMs).points;
+const pointsAt = (logs: readonly (readonly WrittenBatch[])[], atMs: number): RestorePoint[] =>
+  decide(logs, atMs).points;
 
 const brief = (points: readonly RestorePoint[]): string[] =>
   points.map(({ endOffset, closings }) =>
@@ -82,7 +83,7 @@ test('with one epoch and old timestamps, a marker is matched with the nearest ma
 
 test('with one epoch, a record that is stamped before the previous marker does not commit half of its transaction', () => {
   const earlier = [batch('data', 5), batch('commit', 10)];
-  const outcome = (...others: Written[][]) => {
+  const outcome = (...others: WrittenBatch[][]) => {
     const { points, isCertain } = decide([earlier, ...others], 400);
     return [...brief(points).slice(1), isCertain];
   };
@@ -112,7 +113,7 @@ test('a transaction that is aborted in one partition is not committed in another
 
 /** Producers take turns writing and ending transactions. Each step and each marker takes a millisecond. */
 function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
-  const logs: Written[][] = [[], [], []];
+  const logs: WrittenBatch[][] = [[], [], []];
   const commitsMs = new Map<number, number>();
   const producers = [1n, 2n, 3n].map((producerId, transaction) => {
     return {
@@ -151,10 +152,10 @@ function randomHistory(random: SeededRandom, hasOwnEpochs: boolean) {
 }
 
 /** The transactional batches that a read_committed consumer receives. */
-function committedIn(log: readonly Written[], { endOffset, closings }: RestorePoint): Written[] {
+function committedIn(log: readonly WrittenBatch[], { endOffset, closings }: RestorePoint): WrittenBatch[] {
   const markers = closings.map(({ isCommit, producerId }) => batch(isCommit ? 'commit' : 'abort', 0, 0, producerId));
-  let open: Written[] = [];
-  const committed: Written[] = [];
+  let open: WrittenBatch[] = [];
+  const committed: WrittenBatch[] = [];
   for (const each of [...log.slice(0, endOffset), ...markers]) {
     if (each.kind === 'data') open.push(each);
     if (each.kind === 'commit') committed.push(...open.filter(({ producerId }) => producerId === each.producerId));
@@ -171,7 +172,7 @@ for (const hasOwnEpochs of [true, false]) {
     for (let seed = firstSeed; seed < firstSeed + byLength(20, 1000); seed++) {
       const { logs, commitsMs, endMs } = randomHistory(new SeededRandom(seed), hasOwnEpochs);
       for (let atMs = 0; atMs < endMs; atMs++) {
-        const isInTime = ({ transaction }: Written) => (commitsMs.get(transaction ?? -1) ?? endMs) <= atMs;
+        const isInTime = ({ transaction }: WrittenBatch) => (commitsMs.get(transaction ?? -1) ?? endMs) <= atMs;
         for (const [index, each] of pointsAt(logs, atMs).entries()) {
           const log = logs[index]!;
           assert.deepEqual(

@@ -9,9 +9,13 @@ import { FakeBroker, FakeExchange } from '../../../../support/worlds/fake-broker
 
 const unknownId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-type Asked = readonly { readonly topic?: string; readonly topicId?: string; readonly partitions: readonly number[] }[];
+type RequestedTopics = readonly {
+  readonly topic?: string;
+  readonly topicId?: string;
+  readonly partitions: readonly number[];
+}[];
 
-async function fetch(broker: FakeBroker, version: number, topics: Asked, more: object = {}) {
+async function fetch(broker: FakeBroker, version: number, topics: RequestedTopics, more: object = {}) {
   const request = {
     maxWaitMs: 0,
     minBytes: 1,
@@ -155,7 +159,7 @@ test('sessions: created by epoch 0, continued incrementally, identified in respo
   const { sessionId } = first;
   assert.notEqual(sessionId, 0);
   assert.equal(first.found.length, 2);
-  const step = (epoch: number, more: object = {}, topics: Asked = []) =>
+  const step = (epoch: number, more: object = {}, topics: RequestedTopics = []) =>
     fetch(broker, 12, topics, { sessionId, sessionEpoch: epoch, ...more });
   const wrong = await step(2);
   assert.deepEqual([wrong.code, wrong.sessionId], [errorCode.INVALID_FETCH_SESSION_EPOCH, 0]);

@@ -7,13 +7,18 @@ import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
-interface Asked {
+interface RequestedPartition {
   readonly partitionIndex: number;
   readonly timestamp?: bigint;
   readonly currentLeaderEpoch?: number;
 }
 
-async function listOffsets(broker: FakeBroker, version: number, topics: Record<string, Asked[]>, isolationLevel = 0) {
+async function listOffsets(
+  broker: FakeBroker,
+  version: number,
+  topics: Record<string, RequestedPartition[]>,
+  isolationLevel = 0,
+) {
   const message = {
     replicaId: -1,
     topics: Object.entries(topics).map(([name, asked]) => ({

@@ -8,17 +8,22 @@ import { Aborted, brokerView, FakeBroker } from '../../../../support/worlds/fake
 const zeroId = 'AAAAAAAAAAAAAAAAAAAAAA';
 const unknownId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-interface Asked {
+interface RequestedTopic {
   readonly name: string | null;
   readonly topicId?: string;
 }
 
-async function metadata(broker: FakeBroker, version: number, topics: readonly Asked[] | null, more: object = {}) {
+async function metadata(
+  broker: FakeBroker,
+  version: number,
+  topics: readonly RequestedTopic[] | null,
+  more: object = {},
+) {
   const options = version >= 4 ? { allowAutoTopicCreation: false, ...more } : more;
   return (await broker.call(apiKey.Metadata, version, { topics, ...options })) as MetadataResponse;
 }
 
-const named = (...names: string[]): Asked[] => names.map((name) => ({ name }));
+const named = (...names: string[]): RequestedTopic[] => names.map((name) => ({ name }));
 const codes = ({ topics }: MetadataResponse) => topics.map(({ name, errorCode: code }) => [name, code]);
 
 test('every version describes brokers and topics, with ids from version 10', async () => {

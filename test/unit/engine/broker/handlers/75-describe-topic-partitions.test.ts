@@ -9,9 +9,9 @@ import { freeAccess } from '../../../../../engine/security/access.ts';
 import { brokerView, FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 import { interruptedRead } from '../../../../support/worlds/interrupted-read.ts';
 
-type At = readonly [topicName: string, partitionIndex: number];
+type PageCursor = readonly [topicName: string, partitionIndex: number];
 
-async function describe(broker: FakeBroker, names: readonly string[], limit: number, cursor?: At) {
+async function describe(broker: FakeBroker, names: readonly string[], limit: number, cursor?: PageCursor) {
   const request = {
     topics: names.map((name) => ({ name })),
     responsePartitionLimit: limit,
@@ -75,7 +75,7 @@ test('the pages contain every partition exactly once', async () => {
   for (let i = 0; i < 40; i++) broker.addTopic(`t${(i * 7) % 40}`, { partitions: 1 + (i % 3) });
   for (const limit of [1, 2, 5, 7]) {
     const seen: string[] = [];
-    let cursor: At | undefined;
+    let cursor: PageCursor | undefined;
     do {
       const { response } = await describe(broker, [], limit, cursor);
       const page = response.topics.flatMap(({ name, partitions }) =>
@@ -106,13 +106,13 @@ test('names are sorted and deduplicated, and unknown topics get an error', async
 
 test('a cursor outside the requested names, or an empty name, fails every topic', async () => {
   const broker = withTopics();
-  const refused = async (names: string[], cursor: At) => (await describe(broker, names, 3, cursor)).topics;
+  const refused = async (names: string[], cursor: PageCursor) => (await describe(broker, names, 3, cursor)).topics;
   for (const cursor of [
     ['a', 2],
     ['zz', 1],
     ['', 1],
     ['b', -1],
-  ] as At[]) {
+  ] as PageCursor[]) {
     assert.deepEqual(await refused(['b'], cursor), [['b', errorCode.INVALID_REQUEST]]);
   }
   assert.deepEqual(await refused([], ['a', -1]), []);

@@ -7,7 +7,7 @@ import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const directory2 = 'AnotherDirectoryOfIts0';
 
-interface Asked {
+interface SentRequest {
   readonly apiKey: number;
   readonly request: Record<string, unknown>;
   readonly respond: (response: object | null) => void;
@@ -16,7 +16,7 @@ interface Asked {
 class Fixture {
   readonly clock = new SteppedClock();
   readonly logger = new MemoryLogger();
-  readonly asked: Asked[] = [];
+  readonly asked: SentRequest[] = [];
   readonly events: string[] = [];
   mayHeartbeat = true;
   imageOffset = 12;
@@ -56,7 +56,7 @@ class Fixture {
   }
 
   /** The only request in flight. */
-  next(apiKey: number): Asked {
+  next(apiKey: number): SentRequest {
     assert.deepEqual(
       this.asked.map((asked) => asked.apiKey),
       [apiKey],

@@ -16,7 +16,7 @@ const apiVersions = 18;
 const heartbeat = 63;
 const notController = Uint8Array.of(41);
 
-interface Sent {
+interface SentRequest {
   readonly to: number;
   readonly apiKey: number;
   readonly version: number;
@@ -28,7 +28,7 @@ interface Sent {
 /** A broker that knows controllers 2 and 3, and whose known leader the test can set. */
 class Fixture {
   readonly clock = new SteppedClock();
-  readonly sent: Sent[] = [];
+  readonly sent: SentRequest[] = [];
   readonly closed: number[] = [];
   readonly outcomes: string[] = [];
   leaderId = 2;
@@ -77,7 +77,7 @@ class Fixture {
   }
 
   /** The only request in flight. */
-  next(to: number, apiKey: number): Sent {
+  next(to: number, apiKey: number): SentRequest {
     assert.deepEqual(
       this.sent.map((each) => [each.to, each.apiKey]),
       [[to, apiKey]],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ApiHandler } from '#engine/broker/api.ts';
 import { type Peer, Request } from '#engine/broker/request.ts';
-import { sealEnvelope } from '#engine/controller-access/channel/envelope.ts';
+import { wrapInEnvelope } from '#engine/controller-access/channel/envelope.ts';
 import { envelopeHandler } from '#engine/controller-access/listener/58-envelope.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -117,7 +117,7 @@ describe('Envelope on the controller', () => {
       responseTo(request, 36);
       return true;
     };
-    const { errorCode: code, responseData } = await fixture.start(sealEnvelope(inner)).response;
+    const { errorCode: code, responseData } = await fixture.start(wrapInEnvelope(inner)).response;
     const [request] = fixture.served;
     assert.deepEqual(
       [request?.version, request?.clientId, request?.identity],
@@ -137,7 +137,7 @@ describe('Envelope on the controller', () => {
       responseTo(request, 0);
       return true;
     };
-    await fixture.start(sealEnvelope({ ...inner, clientId: '\ufffd'.repeat(12_000) })).response;
+    await fixture.start(wrapInEnvelope({ ...inner, clientId: '\ufffd'.repeat(12_000) })).response;
     assert.deepEqual(
       fixture.served.map(({ clientId }) => clientId),
       [null],
@@ -154,7 +154,7 @@ describe('Envelope on the controller', () => {
       responseTo(request, 0);
       return true;
     };
-    assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, 0);
+    assert.equal((await fixture.start(wrapInEnvelope(inner)).response).errorCode, 0);
     assert.equal(fixture.served.length, 2);
   });
 
@@ -164,7 +164,7 @@ describe('Envelope on the controller', () => {
       responseTo(request, errorCode.NOT_CONTROLLER);
       return true;
     };
-    const response = await fixture.start(sealEnvelope(inner)).response;
+    const response = await fixture.start(wrapInEnvelope(inner)).response;
     assert.deepEqual([response.errorCode, response.responseData], [errorCode.NOT_CONTROLLER, null]);
   });
 
@@ -175,7 +175,7 @@ describe('Envelope on the controller', () => {
       responseTo(request, errorCode.NOT_CONTROLLER);
       return true;
     };
-    assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, 0);
+    assert.equal((await fixture.start(wrapInEnvelope(inner)).response).errorCode, 0);
   });
 
   it('a malformed request gets an error, and the connection of the broker stays open', async () => {
@@ -184,7 +184,7 @@ describe('Envelope on the controller', () => {
       request.exchange.abort('malformed');
       return true;
     };
-    assert.equal((await fixture.start(sealEnvelope(inner)).response).errorCode, errorCode.INVALID_REQUEST);
+    assert.equal((await fixture.start(wrapInEnvelope(inner)).response).errorCode, errorCode.INVALID_REQUEST);
     assert.equal(fixture.aborted, undefined);
   });
 
@@ -194,14 +194,14 @@ describe('Envelope on the controller', () => {
     fixture.serve = () => {
       throw error;
     };
-    fixture.start(sealEnvelope(inner));
+    fixture.start(wrapInEnvelope(inner));
     assert.deepEqual(fixture.failed, [error]);
   });
 
   it('is refused to a sender without ClusterAction', async () => {
     const allows = (operation: string): boolean => operation !== 'ClusterAction';
     const authorizer = { accessOf: () => ({ allows }) } as unknown as Authorizer;
-    const { response, served } = new Fixture().start(sealEnvelope(inner), authorizer);
+    const { response, served } = new Fixture().start(wrapInEnvelope(inner), authorizer);
     assert.deepEqual([(await response).errorCode, served], [errorCode.CLUSTER_AUTHORIZATION_FAILED, []]);
   });
 
@@ -213,10 +213,13 @@ describe('Envelope on the controller', () => {
     assert.equal(await codeOf(envelope({ requestPrincipal: newer })), PRINCIPAL_DESERIALIZATION_FAILURE);
     assert.equal(await codeOf(envelope({ address: Uint8Array.of(1, 2, 3) })), INVALID_REQUEST);
     assert.equal(await codeOf(envelope({})), INVALID_REQUEST);
-    assert.equal(await codeOf(sealEnvelope({ ...inner, version: 99 })), UNSUPPORTED_VERSION);
-    assert.equal(await codeOf(sealEnvelope({ ...inner, apiKey: apiKey.BrokerHeartbeat, version: 1 })), INVALID_REQUEST);
-    assert.equal(await codeOf(sealEnvelope({ ...inner, apiKey: apiKey.DeleteTopics, version: 6 })), INVALID_REQUEST);
-    const nested = sealEnvelope({ ...inner, apiKey: apiKey.Envelope, version: 0, body: sealEnvelope(inner) });
+    assert.equal(await codeOf(wrapInEnvelope({ ...inner, version: 99 })), UNSUPPORTED_VERSION);
+    assert.equal(
+      await codeOf(wrapInEnvelope({ ...inner, apiKey: apiKey.BrokerHeartbeat, version: 1 })),
+      INVALID_REQUEST,
+    );
+    assert.equal(await codeOf(wrapInEnvelope({ ...inner, apiKey: apiKey.DeleteTopics, version: 6 })), INVALID_REQUEST);
+    const nested = wrapInEnvelope({ ...inner, apiKey: apiKey.Envelope, version: 0, body: wrapInEnvelope(inner) });
     assert.equal(await codeOf(nested), INVALID_REQUEST);
   });
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { arePatternsDue, type PatternNeeds } from '#engine/groups/consumer/patterns.ts';
+import { arePatternsDue, type PatternRefreshState } from '#engine/groups/consumer/patterns.ts';
 
-const needs: PatternNeeds = {
+const needs: PatternRefreshState = {
   patterns: 1,
   resolved: new Map([['a.*', { version: 5, timestampMs: 1000 }]]),
   hasNew: false,

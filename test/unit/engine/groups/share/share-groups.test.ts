@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ServedShareGroup } from '#engine/groups/share/served-share-group.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { idOf } from '../../../../support/clients/made-topics.ts';
+import { idOf } from '../../../../support/clients/fake-group-topics.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { ShareHost, shareCalls } from './share-host.ts';

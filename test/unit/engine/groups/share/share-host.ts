@@ -5,7 +5,7 @@ import type { StateJob } from '#engine/groups/share/state-jobs.ts';
 import type { GroupEffect } from '#engine/groups/types.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { type StateOutcome, stateResult } from '#engine/protocol/share-state.ts';
-import { consumerConfig, defaultSettings, MadeTopics } from '../../../../support/clients/made-topics.ts';
+import { consumerConfig, defaultSettings, FakeGroupTopics } from '../../../../support/clients/fake-group-topics.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 const config = {
@@ -25,7 +25,7 @@ type Append = Extract<GroupEffect, { kind: 'append' }>;
  * A group state machine with share group `g`, a log and share coordinators. The test controls when they complete work.
  */
 export class ShareHost {
-  readonly topics = new MadeTopics();
+  readonly topics = new FakeGroupTopics();
   readonly own = new Map([['share.assignment.interval.ms', '0']]);
   readonly log: GroupRecord[] = [];
   readonly appends: Append[] = [];

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { memberState, newMember, type StreamsMember } from '#engine/groups/streams/member.ts';
-import { assertStep, type Holders } from '#engine/groups/streams/reconcile.ts';
+import { assertStep, type TaskOwners } from '#engine/groups/streams/reconcile.ts';
 
 const idle = newMember('a');
 const active: StreamsMember = { ...idle, assigned: new Map([['0_0', 'active']]) };
-const holders = (isActive: boolean): Holders => ({ isActive: () => isActive, isOnProcess: () => false });
+const holders = (isActive: boolean): TaskOwners => ({ isActive: () => isActive, isOnProcess: () => false });
 
 test('a member cannot gain a task that is active on another member', () => {
   assertStep(idle, active, holders(false));

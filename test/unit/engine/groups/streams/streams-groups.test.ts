@@ -9,7 +9,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import * as descriptionCodec from '#engine/protocol/generated/streams-group-topology-description-update-request.js';
 import { descriptionStatus, nodeType, statusCode } from '#engine/protocol/streams-calls.ts';
 import { reading } from '../../../../support/clients/streams-threads.ts';
-import { StreamsWorld, shown, whole } from './streams-world.ts';
+import { StreamsWorld, shown, withDefaults } from './streams-world.ts';
 
 const all = '0_0 0_1 0_2 0_3 1_0 1_1';
 const codes = ({ status }: ReturnType<StreamsWorld['beat']>) => status?.map((each) => each.statusCode);
@@ -148,11 +148,11 @@ test('only one member at a time is asked for the topology description, which sur
       memberId: 'b',
       topologyDescription: { subtopologies: [{ subtopologyId: '0', nodes }] },
     };
-    return world.call({ api: 'streamsDescription', request: whole(descriptionCodec, given, 0) }).errorCode;
+    return world.call({ api: 'streamsDescription', request: withDefaults(descriptionCodec, given, 0) }).errorCode;
   };
   assert.equal(send('source', 9), errorCode.INVALID_REQUEST);
   assert.equal(send('x'.repeat(30_000), nodeType.source, 20), errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED);
-  assert.equal(world.describe().topologyDescriptionStatus, descriptionStatus.notStored);
+  assert.equal(world.describe().topologyDescriptionStatus, descriptionStatus.onStoreFailed);
   assert.equal(send('source'), undefined);
   world.restart(true);
   assert.equal(world.describe().topologyDescription?.subtopologies?.[0]?.nodes?.[0]?.name, 'source');

@@ -43,7 +43,7 @@ class Run {
     const what = random.below(100);
     if (thread === undefined || what < 3) this.join();
     else if (what < 5) this.stop(thread);
-    else if (what < 45) this.beat(thread, random.oneIn(4));
+    else if (what < 45) this.heartbeat(thread, random.oneIn(4));
     else if (what < 50) world.commit(thread, 1_000_000n);
     else if (what < 57) world.pass(random.below(random.oneIn(5) ? 20_000 : 2000));
     else if (what === 57) world.restart(random.oneIn(2));
@@ -68,7 +68,7 @@ class Run {
     if (!this.random.oneIn(3)) this.world.send(this.world.heartbeatOf({ ...identity, memberEpoch }), () => {});
   }
 
-  private beat(thread: StreamsThread, isWarm: boolean): void {
+  private heartbeat(thread: StreamsThread, isWarm: boolean): void {
     const { world } = this;
     if (this.asking.has(thread)) return;
     this.asking.add(thread);
@@ -114,7 +114,7 @@ class Run {
     while (this.threads.size === 0) this.join();
     for (let round = 0; round < 60; round++) {
       for (const thread of this.threads.keys()) {
-        this.beat(thread, true);
+        this.heartbeat(thread, true);
         while (world.held.length > 0) world.release();
         this.check();
       }

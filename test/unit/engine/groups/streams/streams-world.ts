@@ -12,8 +12,8 @@ import * as beatCodec from '#engine/protocol/generated/streams-group-heartbeat-r
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { consumerConfig, MadeTopics } from '../../../../support/clients/made-topics.ts';
-import { type Beat, reading, StreamsThread } from '../../../../support/clients/streams-threads.ts';
+import { consumerConfig, FakeGroupTopics } from '../../../../support/clients/fake-group-topics.ts';
+import { reading, type StreamsHeartbeat, StreamsThread } from '../../../../support/clients/streams-threads.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 interface Codec<Given, Whole> {
@@ -22,7 +22,11 @@ interface Codec<Given, Whole> {
 }
 
 /** Fills in a request's default fields. */
-export function whole<Given, Whole>(codec: Codec<Given, Whole>, request: NoInfer<Given>, version: number): Whole {
+export function withDefaults<Given, Whole>(
+  codec: Codec<Given, Whole>,
+  request: NoInfer<Given>,
+  version: number,
+): Whole {
   const writer = new Writer();
   codec.encode(writer, request, version);
   return codec.decode(new Reader(writer.toBytes()), version);
@@ -52,7 +56,7 @@ const broker = parseValues(
 type Response = GroupReplies['streamsHeartbeat']['response'];
 
 export class StreamsWorld {
-  readonly topics = new MadeTopics();
+  readonly topics = new FakeGroupTopics();
   /** The group's own configs. */
   readonly configs = new Map([
     ['streams.initial.rebalance.delay.ms', '0'],
@@ -113,11 +117,11 @@ export class StreamsWorld {
 
   /** Completes the oldest held append with this error code, or runs the oldest held job. */
   release(code = 0): void {
-    this.carryOut(this.held.shift()!, code);
+    this.applyEffect(this.held.shift()!, code);
     this.settle();
   }
 
-  private carryOut(effect: StreamsWorld['held'][number], code: number): void {
+  private applyEffect(effect: StreamsWorld['held'][number], code: number): void {
     if (effect.kind === 'append') {
       const offset = this.log.length;
       for (const record of code === 0 ? effect.records : []) {
@@ -138,7 +142,7 @@ export class StreamsWorld {
       for (const effect of effects) {
         if (effect.kind === 'response') this.waiters[effect.waiter]!(effect.reply as never);
         else if (this.isHolding || effect.kind === 'send') this.held.push(effect);
-        else this.carryOut(effect, 0);
+        else this.applyEffect(effect, 0);
       }
     }
   }
@@ -156,9 +160,9 @@ export class StreamsWorld {
     return response;
   }
 
-  heartbeatOf(request: Beat, version = 1) {
+  heartbeatOf(request: StreamsHeartbeat, version = 1) {
     const caller = { clientId: 'c', clientHost: '/127.0.0.1', version };
-    return { api: 'streamsHeartbeat', request: whole(beatCodec, request, version), caller } as const;
+    return { api: 'streamsHeartbeat', request: withDefaults(beatCodec, request, version), caller } as const;
   }
 
   /** The first letter of the member ID identifies the process. */
@@ -170,7 +174,7 @@ export class StreamsWorld {
   }
 
   /** Sends the thread's heartbeat and applies the response. */
-  beat(thread: StreamsThread, more: Beat = {}, version = 1): Response {
+  beat(thread: StreamsThread, more: StreamsHeartbeat = {}, version = 1): Response {
     const { response } = this.call(this.heartbeatOf({ ...thread.heartbeat(), ...more }, version));
     if (response.errorCode === undefined) thread.hear(response);
     thread.follow();
@@ -188,7 +192,7 @@ export class StreamsWorld {
     const own = inRole(tasks, 'active').filter((task) => subtopologyOf(task) === '0');
     const partitions = own.map((task) => ({ partitionIndex: partitionOf(task), committedOffset }));
     const given = { groupId: 'g', memberId: identity.memberId, generationIdOrMemberEpoch: epoch };
-    const request = whole(commitCodec, { ...given, topics: [{ name: 'in', partitions }] }, 9);
+    const request = withDefaults(commitCodec, { ...given, topics: [{ name: 'in', partitions }] }, 9);
     this.send({ api: 'offsetCommit', request, version: 9 }, () => {});
   }
 
@@ -198,7 +202,7 @@ export class StreamsWorld {
 }
 
 /** The heartbeat fields for standby or warm-up tasks that are `lag` records behind. */
-export function lagging(lag: number, ...tasks: StreamsTask[]): Beat {
+export function lagging(lag: number, ...tasks: StreamsTask[]): StreamsHeartbeat {
   const at = (offset: bigint) =>
     tasks.map((task) => ({ subtopologyId: subtopologyOf(task), partition: partitionOf(task), offset }));
   return { taskOffsets: at(1_000_000n - BigInt(lag)), taskEndOffsets: at(1_000_000n) };

@@ -4,7 +4,7 @@ import { DescriptorCache } from '../../../../../engine/io/disk/descriptor-cache.
 import { RealFile } from '../../../../../engine/io/disk/real-file.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
-function trial(maxOpen: number) {
+function setUp(maxOpen: number) {
   const closed: string[] = [];
   const owner = {
     releaseDescriptor(file: RealFile) {
@@ -25,7 +25,7 @@ function trial(maxOpen: number) {
 }
 
 it('closes the least recently used descriptor', () => {
-  const { cache, closed, open } = trial(3);
+  const { cache, closed, open } = setUp(3);
   const a = open('a');
   open('b');
   open('c');
@@ -37,7 +37,7 @@ it('closes the least recently used descriptor', () => {
 });
 
 it('closes dirty descriptors last', () => {
-  const { cache, closed, open } = trial(2);
+  const { cache, closed, open } = setUp(2);
   const a = open('a');
   a.dirty = true;
   cache.touch(a);
@@ -52,7 +52,7 @@ it('closes dirty descriptors last', () => {
 });
 
 it('exceeds the budget rather than closing a descriptor in use', () => {
-  const { cache, closed, open } = trial(1);
+  const { cache, closed, open } = setUp(1);
   const a = open('a');
   a.inFlight = 1;
   const b = open('b');
@@ -70,7 +70,7 @@ it('exceeds the budget rather than closing a descriptor in use', () => {
 
 it('tracks the descriptor count correctly under random operations', () => {
   const random = new SeededRandom(11);
-  const { cache, open } = trial(10);
+  const { cache, open } = setUp(10);
   let files: RealFile[] = [];
   for (let step = 0; step < 5000; step++) {
     files = files.filter((file) => file.fd >= 0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { GatheredWrites, type Written } from '../../../../../engine/io/disk/gathered-writes.ts';
+import { GatheredWrites, type WriteCallback } from '../../../../../engine/io/disk/gathered-writes.ts';
 import { type WriterThread, writeColumn, writeColumns } from '../../../../../native-bindings/writes.ts';
 
 /** A writer whose delays and completions the test controls. */
@@ -51,7 +51,7 @@ function gathered() {
 it('hands over the writes of a turn together, including those made by their callbacks', () => {
   const { writer, writes, timed } = gathered();
   const told: number[] = [];
-  const note: Written = (_error, written) => told.push(written);
+  const note: WriteCallback = (_error, written) => told.push(written);
   for (let bytes = 1; bytes <= 40; bytes++) writes.add(3, 0, [new Uint8Array(bytes), new Uint8Array(1)], note);
   writes.add(3, 0, [], () => writes.add(3, 0, [new Uint8Array(7)], note));
   assert.deepEqual(told, []);

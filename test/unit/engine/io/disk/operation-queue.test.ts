@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { lane, type OperationLane, OperationQueue } from '../../../../../engine/io/disk/operation-queue.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
-class Trial {
+class Fixture {
   readonly queue: OperationQueue;
   readonly started: string[] = [];
   readonly running = new Map<string, () => void>();
@@ -28,7 +28,7 @@ class Trial {
 }
 
 it('runs operations in order with limited concurrency, and counts each completion once', () => {
-  const trial = new Trial(2);
+  const trial = new Fixture(2);
   for (const name of ['a', 'b', 'c', 'd', 'e']) trial.submit(lane.change, name);
   assert.deepEqual(trial.started, ['a', 'b']);
   trial.finish('b');
@@ -38,7 +38,7 @@ it('runs operations in order with limited concurrency, and counts each completio
 });
 
 it('alternates between lanes, and keeps a slot free of removals', () => {
-  const trial = new Trial(2);
+  const trial = new Fixture(2);
   for (const name of ['x1', 'x2', 'x3']) trial.submit(lane.removal, name);
   assert.deepEqual(trial.started, ['x1'], 'one slot is not for removals');
   for (const name of ['w1', 'w2', 'w3']) trial.submit(lane.change, name);
@@ -50,7 +50,7 @@ it('alternates between lanes, and keeps a slot free of removals', () => {
 });
 
 it('keeps one slot free of slow operations, namely syncs and removals', () => {
-  const trial = new Trial(3);
+  const trial = new Fixture(3);
   for (const name of ['s1', 's2', 's3']) trial.submit(lane.sync, name);
   trial.submit(lane.removal, 'x1');
   assert.deepEqual(trial.started, ['s1', 's2']);
@@ -62,7 +62,7 @@ it('keeps one slot free of slow operations, namely syncs and removals', () => {
 });
 
 it('rejects operations over its limit, and accepts more when there is room', () => {
-  const trial = new Trial(1, 2);
+  const trial = new Fixture(1, 2);
   assert.deepEqual(
     ['a', 'b', 'c', 'd'].map((name) => trial.submit(lane.read, name)),
     [true, true, true, false],
@@ -73,7 +73,7 @@ it('rejects operations over its limit, and accepts more when there is room', () 
 
 it('runs each operation once, in any completion order', () => {
   const random = new SeededRandom(3);
-  const trial = new Trial(3, 10_000);
+  const trial = new Fixture(3, 10_000);
   for (let index = 0; index < 5000; index++) {
     trial.submit(random.below(3) as OperationLane, `${index}`);
     while (random.oneIn(2) && trial.running.size > 0) {
@@ -89,7 +89,7 @@ it('runs each operation once, in any completion order', () => {
 });
 
 it('lets a write overtake queued creates and renames', () => {
-  const trial = new Trial(1);
+  const trial = new Fixture(1);
   for (const name of ['n1', 'n2', 'n3']) trial.submit(lane.name, name);
   trial.submit(lane.change, 'w1');
   trial.finish('n1');
@@ -97,7 +97,7 @@ it('lets a write overtake queued creates and renames', () => {
 });
 
 it('keeps slots for writes, however many cold reads and syncs wait', () => {
-  const trial = new Trial(10);
+  const trial = new Fixture(10);
   for (let index = 0; index < 40; index++) trial.submit(index % 2 === 0 ? lane.read : lane.sync, `o${index}`);
   assert.equal(trial.started.length, 8);
   for (const name of ['w1', 'w2']) trial.submit(lane.change, name);

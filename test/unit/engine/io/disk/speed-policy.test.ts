@@ -66,8 +66,8 @@ for (const [stallMs, periodMs] of [
     let blockedMs = 0;
     let stalledMs = 0;
     while (nowMs < 600_000) {
-      const leftMs = periodMs - (nowMs % periodMs);
-      const durationMs = leftMs > stallMs ? 0.05 : leftMs;
+      const remainingMs = periodMs - (nowMs % periodMs);
+      const durationMs = remainingMs > stallMs ? 0.05 : remainingMs;
       if (durationMs > 1) stalledMs += durationMs;
       if (policy.isDirect(nowMs)) {
         if (durationMs > 1) blockedMs += durationMs;

@@ -9,12 +9,12 @@ import { adopt, listen } from '#engine/io/net/listener.ts';
 import { threadTls, tlsOffers } from '#engine/io/net/native-tls.ts';
 import { TlsServer } from '#engine/io/net/tls-server.ts';
 import { takeDescriptor } from '#native/descriptors.ts';
-import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 import { MemoryEvents } from '../../../../support/worlds/memory-events.ts';
 
 const skip = threadTls() === null ? 'this system has no native TLS' : false;
 const host = '127.0.0.1';
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const material = certificates.material('node', [host]);
 
 /** A thread that reads the first five bytes of a connection, and then offers it. */
@@ -37,7 +37,7 @@ function connectTo(t: TestContext, port: number) {
   return client;
 }
 
-async function offered(t: TestContext) {
+async function offerConnection(t: TestContext) {
   const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(offeringThread)}`), {
     workerData: material,
   });
@@ -49,7 +49,7 @@ async function offered(t: TestContext) {
   return { worker, client, offer };
 }
 
-function continued(t: TestContext, fd: number, offer: number) {
+function adoptConnection(t: TestContext, fd: number, offer: number) {
   const events = new MemoryEvents();
   let server!: Transport;
   const accept = (transport: Transport): MemoryEvents => {
@@ -65,11 +65,11 @@ function continued(t: TestContext, fd: number, offer: number) {
 test('a TLS connection and its decrypted bytes survive the exit of its thread once another thread holds it', {
   skip,
 }, async (t) => {
-  const { worker, client, offer } = await offered(t);
+  const { worker, client, offer } = await offerConnection(t);
   const fd = takeDescriptor(offer)!;
   assert.equal(tlsOffers.hold(offer), true);
   await worker.terminate();
-  const { server, events } = continued(t, fd, offer);
+  const { server, events } = adoptConnection(t, fd, offer);
   tlsOffers.discard(offer);
   await events.until(() => events.bytes().length >= 6);
   assert.equal(Buffer.from(events.bytes()).toString(), 'second');
@@ -79,17 +79,17 @@ test('a TLS connection and its decrypted bytes survive the exit of its thread on
 });
 
 test('TLS state is freed with the thread that offered it, and its connection is closed', { skip }, async (t) => {
-  const { worker, client, offer } = await offered(t);
+  const { worker, client, offer } = await offerConnection(t);
   const fd = takeDescriptor(offer)!;
   await worker.terminate();
   assert.equal(tlsOffers.hold(offer), false);
   const closed = once(client.resume(), 'close');
-  continued(t, fd, offer);
+  adoptConnection(t, fd, offer);
   await closed;
 });
 
 test('discarded TLS state cannot be used again', { skip }, async (t) => {
-  const { offer } = await offered(t);
+  const { offer } = await offerConnection(t);
   tlsOffers.discard(offer);
   assert.equal(tlsOffers.hold(offer), false);
 });

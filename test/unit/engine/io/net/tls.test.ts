@@ -12,12 +12,12 @@ import { threadTls } from '#engine/io/net/native-tls.ts';
 import { TlsClient } from '#engine/io/net/tls-client.ts';
 import { TlsServer } from '#engine/io/net/tls-server.ts';
 import { tlsSettings } from '#engine/security/tls-settings.ts';
-import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { MemoryEvents } from '../../../../support/worlds/memory-events.ts';
 
 const host = '127.0.0.1';
-const certificates = new TrialCertificates();
+const certificates = new TestCertificates();
 const ofNode = certificates.material('node', [host, '::1', 'localhost']);
 
 class Events extends MemoryEvents {
@@ -123,7 +123,7 @@ describe('TLS', () => {
   it('rejects an untrusted certificate even if none is required', async (t) => {
     const requested = { ...ofNode, clientCertificates: 'requested' } as const;
     const { listener, accepted, refused } = await served(t, requested);
-    const stranger = { ...new TrialCertificates().material('alice'), trusted: ofNode.trusted };
+    const stranger = { ...new TestCertificates().material('alice'), trusted: ofNode.trusted };
     await connected(t, listener.port, stranger);
     await accepted[0]!.events.until(() => accepted[0]!.events.closedWith !== null);
     assert.equal(accepted[0]!.events.subject, undefined);
@@ -140,7 +140,7 @@ describe('TLS', () => {
     assert.match(String(other.events.closedWith?.error), /127\.0\.0\.1/);
     const unchecked = certificates.material(null, [], { checksHostNames: false });
     assert.equal((await connected(t, listener.port, unchecked)).isConnected(), true);
-    const distrustful = { ...unchecked, trusted: new TrialCertificates().material(null).trusted };
+    const distrustful = { ...unchecked, trusted: new TestCertificates().material(null).trusted };
     assert.equal((await connected(t, listener.port, distrustful)).isConnected(), false);
   });
 
@@ -153,7 +153,7 @@ describe('TLS', () => {
   it('presents a new certificate to new connections, and keeps existing connections open', async (t) => {
     const { listener, tls, accepted } = await served(t);
     const old = await connected(t, listener.port, certificates.material(null));
-    const others = new TrialCertificates();
+    const others = new TestCertificates();
     tls.renew(others.material('node', [host]));
     assert.equal((await connected(t, listener.port, certificates.material(null))).isConnected(), false);
     assert.equal((await connected(t, listener.port, others.material(null))).isConnected(), true);

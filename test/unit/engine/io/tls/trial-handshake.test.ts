@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkMutualTrust } from '#engine/io/tls/trial-handshake.ts';
-import { TrialCertificates } from '../../../../support/nodes/trial-certificates.ts';
+import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 
-const [old, next] = [new TrialCertificates(), new TrialCertificates()];
+const [old, next] = [new TestCertificates(), new TestCertificates()];
 const both = [old.authority.certificate, next.authority.certificate];
 
 for (const clientCertificates of ['none', 'required'] as const) {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
-    const of = (authority: TrialCertificates, trusted = [authority.authority.certificate]) =>
+    const of = (authority: TestCertificates, trusted = [authority.authority.certificate]) =>
       authority.material('node', ['localhost'], { clientCertificates, maxVersion, trusted });
     const terms = `${maxVersion}, certificates of clients ${clientCertificates}`;
 

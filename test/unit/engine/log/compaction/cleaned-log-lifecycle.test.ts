@@ -19,7 +19,7 @@ import { batchesOf, recordsIn } from '../../../../support/worlds/compaction-mode
 import { logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 
-interface Written {
+interface WrittenRecord {
   readonly offset: number;
   readonly key: string;
   readonly value: string | null;
@@ -34,7 +34,7 @@ interface Written {
 const producers = { transactional: 3, idempotent: 4, all: 6 } as const;
 
 /** A compacted log that is cleaned concurrently with all other operations. */
-class Life {
+class LogScenario {
   readonly #random: SeededRandom;
   readonly #fixture = logFixture(compression);
   readonly #options: SimulatedDiskOptions;
@@ -44,7 +44,7 @@ class Life {
   readonly trace: string[] = [];
   #disk: SimulatedDisk;
   #log!: PartitionLog;
-  #written: Written[] = [];
+  #written: WrittenRecord[] = [];
   #epoch = 0;
   #cleaning: Promise<void> | undefined;
 
@@ -107,12 +107,12 @@ class Life {
     this.#sequences.set(producerId, baseSequence + count);
     const batch = builder.build(checksum);
     log.stage(batch, 0, batch.length);
-    if (isTransactional && random.oneIn(3)) this.#end(producerId, random.oneIn(2) ? 'commit' : 'abort');
+    if (isTransactional && random.oneIn(3)) this.#endTransaction(producerId, random.oneIn(2) ? 'commit' : 'abort');
     await completed((done) => log.submit(done));
     if (random.oneIn(3)) log.setHighWatermark(log.logEndOffset);
   }
 
-  #end(producerId: number, kind: 'commit' | 'abort'): void {
+  #endTransaction(producerId: number, kind: 'commit' | 'abort'): void {
     const log = this.#log;
     const from = log.producers.entryOf(producerId)!.currentTxnFirstOffset;
     const producer = { producerId: BigInt(producerId), producerEpoch: 0, partitionLeaderEpoch: this.#epoch };
@@ -154,7 +154,7 @@ class Life {
     const offset = Math.max(log.highWatermark, log.logEndOffset - this.#random.below(40));
     await completed((done) => log.truncateTo(offset, done));
     await completed((done) => log.flush(done));
-    await this.#settle();
+    await this.#beginEpoch();
   }
 
   /** Reopens the log after a clean shutdown, a kill, or a power failure after a flush, sometimes during a cleaning. */
@@ -169,7 +169,7 @@ class Life {
     const checkpoints = { recoveryPoint, logStartOffset, highWatermark };
     await this.#open(how === 0, { ...checkpoints, cleanedOffset: Math.min(cleanedOffset, recoveryPoint) });
     assert.equal(this.#log.logEndOffset, log.logEndOffset);
-    await this.#settle();
+    await this.#beginEpoch();
   }
 
   async #open(cleanShutdown: boolean, checkpoints: object): Promise<void> {
@@ -178,12 +178,12 @@ class Life {
   }
 
   /** Begins a new leader epoch, and aborts the open transactions. */
-  async #settle(): Promise<void> {
+  async #beginEpoch(): Promise<void> {
     const log = this.#log;
     this.#epoch += 1;
     this.#written = this.#written.filter(({ offset }) => offset < log.logEndOffset);
     for (const [producerId, { currentTxnFirstOffset }] of log.producers.entries()) {
-      if (currentTxnFirstOffset >= 0) this.#end(Number(producerId), 'abort');
+      if (currentTxnFirstOffset >= 0) this.#endTransaction(Number(producerId), 'abort');
     }
     await completed((done) => log.submit(done));
   }
@@ -201,7 +201,7 @@ class Life {
       assert.deepEqual([key, value], [original?.key, original?.value], `the record at ${offset} is what was written`);
       if (offset >= logStartOffset && !original!.isVoid) found.set(key!, value);
     }
-    const newest = new Map<string, Written>();
+    const newest = new Map<string, WrittenRecord>();
     for (const record of this.#written) if (!record.isVoid) newest.set(record.key, record);
     for (const [key, { offset, value }] of newest) {
       const expected = offset < logStartOffset ? null : value;
@@ -246,7 +246,7 @@ test('a log that is compacted during appends, deletions, truncations and reopeni
   const first = Number(process.env.MILLRACE_SEED ?? 1);
   const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 40);
   for (let seed = first; seed < first + seeds; seed++) {
-    const life = new Life(seed);
+    const life = new LogScenario(seed);
     await life.run(150).catch((cause: unknown) => {
       throw new Error(`seed ${seed} after ${life.trace.slice(-12).join(', ')}`, { cause });
     });

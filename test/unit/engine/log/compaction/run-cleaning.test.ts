@@ -38,7 +38,7 @@ type Config = Parameters<typeof openTestLog>[2] extends infer C | undefined
   ? NonNullable<(C & object)['config' & keyof C]>
   : never;
 
-interface Filled {
+interface FilledLog {
   readonly disk: SimulatedDisk;
   readonly fixture: LogFixture;
   readonly log: PartitionLog;
@@ -68,12 +68,12 @@ async function append(
   log.setHighWatermark(log.logEndOffset);
 }
 
-async function filled(
+async function filledLog(
   changes: Config = {},
   options: SimulatedDiskOptions = {},
   codec: 0 | 1 = 0,
   count = 60,
-): Promise<Filled> {
+): Promise<FilledLog> {
   const disk = new SimulatedDisk(options);
   const fixture = logFixture(compression);
   const log = await openTestLog(disk, fixture, { config: { ...config, ...changes } });
@@ -90,7 +90,7 @@ const strays = (disk: SimulatedDisk): string[] =>
   Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
 
 test('batches of any size keep their order, even those larger than one write', async () => {
-  const { disk, fixture, log } = await filled({ segmentBytes: 8 * cleanerLimits.writeBytes }, {}, 0, 10);
+  const { disk, fixture, log } = await filledLog({ segmentBytes: 8 * cleanerLimits.writeBytes }, {}, 0, 10);
   const shares = [0.6, 0.6, 1.5, 1.5, 0.001, 1.5, 0.6, 7];
   for (const share of shares) {
     const builder = new BatchBuilder({ baseOffset: log.nextOffset, partitionLeaderEpoch: 0 });
@@ -113,7 +113,7 @@ test('reads, lookups and appends continue while segments are replaced', async ()
   };
   // Without an entry in its index a segment is scanned from its start, in several reads.
   const coarse = { segmentBytes: 12_000, indexIntervalBytes: 1 << 20, fileDeleteDelayMs: 0 };
-  const { disk, fixture, log } = await filled(coarse, { defer }, 0, 600);
+  const { disk, fixture, log } = await filledLog(coarse, { defer }, 0, 600);
   const keys = 400;
   let isOver = false;
   let reads = 0;
@@ -152,7 +152,7 @@ test('reads, lookups and appends continue while segments are replaced', async ()
 
 test('closing or truncating a log stops its cleaning first', async () => {
   for (const how of ['close', 'truncate'] as const) {
-    const { disk, fixture, log } = await filled();
+    const { disk, fixture, log } = await filledLog();
     let ending: Promise<void> | undefined;
     const beforeReplace = (): void => {
       // The cleaned segment is complete; the next step finds that its sources are gone.
@@ -174,7 +174,7 @@ test('closing or truncating a log stops its cleaning first', async () => {
 });
 
 test('cleaning stops when compaction is disabled', async () => {
-  const { disk, fixture, log } = await filled();
+  const { disk, fixture, log } = await filledLog();
   const before = recordsIn(await batchesOf(log));
   const beforeReplace = (): void =>
     void log.setConfig({ ...defaultLogConfig, ...config, cleanupCompact: false, cleanupDelete: true });
@@ -185,7 +185,7 @@ test('cleaning stops when compaction is disabled', async () => {
 });
 
 test('truncation below the cleaned offset lowers it', async () => {
-  const { disk, fixture, log } = await filled();
+  const { disk, fixture, log } = await filledLog();
   await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.ok(log.cleanedOffset > 20);
   await completed((done) => log.truncateTo(20, done));
@@ -193,7 +193,7 @@ test('truncation below the cleaned offset lowers it', async () => {
 });
 
 test('segments that retention deletes during a cleaning are skipped', async () => {
-  const { disk, fixture, log } = await filled({ cleanupDelete: true, retentionBytes: 100_000 });
+  const { disk, fixture, log } = await filledLog({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const verdicts: string[] = [];
   const beforeReplace = async (): Promise<void> => {
@@ -217,7 +217,7 @@ test('segments that retention deletes during a cleaning are skipped', async () =
 });
 
 test('if retention deletes one segment of a merge, the others are cleaned in the next pass', async () => {
-  const { disk, fixture, log } = await filled({ cleanupDelete: true, retentionBytes: 100_000 });
+  const { disk, fixture, log } = await filledLog({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const beforeReplace = async (): Promise<void> => {
     if (isDeleted) return;
@@ -236,7 +236,7 @@ test('if retention deletes one segment of a merge, the others are cleaned in the
 
 test('committed records survive when retention deletes an earlier aborted transaction of the same producer', async () => {
   const changes = { cleanupDelete: true };
-  const { disk: first, fixture, log: writer } = await filled(changes, {}, 0, 1);
+  const { disk: first, fixture, log: writer } = await filledLog(changes, {}, 0, 1);
   const producer = { producerId: 5n, producerEpoch: 0, partitionLeaderEpoch: 0, isTransactional: true };
   for (const [baseSequence, kind] of (['abort', 'commit'] as const).entries()) {
     const builder = new BatchBuilder({ ...producer, baseOffset: writer.nextOffset, baseSequence });
@@ -275,7 +275,7 @@ test('committed records survive when retention deletes an earlier aborted transa
 });
 
 test('a corrupt batch aborts the cleaning, and a batch that is too large to decompress is kept unchanged', async () => {
-  const broken = await filled();
+  const broken = await filledLog();
   const files = { ...broken.disk.contents() };
   const name = `topic-0/${'0'.repeat(20)}.log`;
   files[name]![200]! ^= 1;
@@ -287,7 +287,7 @@ test('a corrupt batch aborts the cleaning, and a batch that is too large to deco
   assert.deepEqual(disk.contents()[name], files[name]);
   assert.deepEqual(strays(disk), []);
 
-  const bomb = await filled({}, {}, 1);
+  const bomb = await filledLog({}, {}, 1);
   const decompress = (): never => {
     throw new CompressionError('too-large', 'more than the limit');
   };
@@ -301,7 +301,7 @@ test('a full disk ends the cleaning, and the log stays usable', async () => {
   let isFull = true;
   const fault: SimulatedDiskOptions['fault'] = ({ kind, path, bytes }) =>
     isFull && kind === 'write' && bytes > 0 && path.endsWith('.cleaned') ? { code: 'ENOSPC' } : null;
-  const { disk, fixture, log } = await filled({}, { fault });
+  const { disk, fixture, log } = await filledLog({}, { fault });
   const report = await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   assert.equal(report.status, 'failed');
   assert.match(report.detail, /ENOSPC/);
@@ -317,7 +317,7 @@ test('a swap that fails halfway takes the directory offline, and is completed wh
     if (kind !== 'rename') return null;
     return renames-- > 0 ? null : { code: 'EIO' };
   };
-  const { disk, fixture, log } = await filled({}, { fault });
+  const { disk, fixture, log } = await filledLog({}, { fault });
   const before = recordsIn(await batchesOf(log));
   renames = 5;
   const report = await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
@@ -337,7 +337,7 @@ test('a swap that fails halfway takes the directory offline, and is completed wh
 test('leftovers of an interrupted cleaning do not lose the records of a later interrupted one', async () => {
   const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) =>
     kind === 'rename' && path.endsWith('.log.swap') && Number(path.slice(-29, -9)) >= 60 ? { code: 'EIO' } : null;
-  const { disk, fixture, log } = await filled({}, { fault });
+  const { disk, fixture, log } = await filledLog({}, { fault });
   await append(log, fixture, 60, 0, 1000);
   const left = disk.file(`topic-0/${'1'.padStart(20, '0')}.log.cleaned`);
   await promised<number>((done) => disk.write(left, 0, [new Uint8Array(1)], done));
@@ -350,7 +350,7 @@ test('leftovers of an interrupted cleaning do not lose the records of a later in
 });
 
 test('only durable, sealed segments without an open transaction are cleaned, and only when there is enough to do', async () => {
-  const { disk, fixture, log } = await filled();
+  const { disk, fixture, log } = await filledLog();
   const first = await planOf(log, fixture.clock.nowMs);
   assert.equal(first.dirtyRatio, 1);
   assert.equal(first.isDue, true);
@@ -370,7 +370,7 @@ test('only durable, sealed segments without an open transaction are cleaned, and
 });
 
 test('min.compaction.lag.ms protects recent records, and max.compaction.lag.ms bounds their wait', async () => {
-  const { fixture, log } = await filled({ minCompactionLagMs: 300 });
+  const { fixture, log } = await filledLog({ minCompactionLagMs: 300 });
   const nowMs = fixture.clock.nowMs;
   const held = await planOf(log, nowMs);
   // With one record every 10 ms, the last 30 and their segments are too recent.
@@ -398,7 +398,7 @@ test('the active segment of a compacted topic rolls when max.compaction.lag.ms h
 });
 
 test('a log that was closed, or whose topic was deleted, has nothing to clean', async () => {
-  const { disk, fixture, log } = await filled();
+  const { disk, fixture, log } = await filledLog();
   await completed((done) => log.close(done));
   const changes = { ...config, maxCompactionLagMs: 10_000 };
   for (const end of [
@@ -412,7 +412,7 @@ test('a log that was closed, or whose topic was deleted, has nothing to clean', 
 });
 
 test('one cleaning of a log runs at a time', async () => {
-  const { disk, fixture, log } = await filled();
+  const { disk, fixture, log } = await filledLog();
   const plan = await planOf(log, fixture.clock.nowMs);
   const clean = (): Promise<CleaningReport> =>
     new Promise((resolve) => log.clean(plan, testSettings, jobsOver(disk), resolve));
@@ -444,7 +444,7 @@ test('a log whose records all have timestamp 0 is cleaned, even after it was reo
 });
 
 test('a log whose sealed segments are not durable yet is checked again without new records', async (t) => {
-  const { fixture, log } = await filled();
+  const { fixture, log } = await filledLog();
   t.mock.getter(Reflect.get(log, 'state'), 'recoveryPoint', () => 0);
   const { isDue, nextCheckMs } = await planOf(log, fixture.clock.nowMs);
   assert.deepEqual([isDue, nextCheckMs], [false, fixture.clock.nowMs + 1]);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import type { DelayRules } from '#engine/base/delay-rules.ts';
 import { assignOffsets } from '#engine/log/validation/assign-offsets.ts';
-import { completeBatch, takeCompleted } from '#engine/log/validation/complete-batch.ts';
+import { applyCompleted, completeBatch } from '#engine/log/validation/complete-batch.ts';
 import { type ValidationConfig, ValidationResult } from '#engine/log/validation/validation-types.ts';
 import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -26,7 +26,7 @@ async function accept(batch: Uint8Array, given: Partial<ValidationConfig> = {}) 
   if (outcome.status === 'rejected') return { ...outcome, stored: batch, marks: [], records: [] };
   const stored = outcome.replacement ?? batch;
   const result = new ValidationResult();
-  takeCompleted(outcome, result);
+  applyCompleted(outcome, result);
   assignOffsets(stored, 0, 0, 0, result, config, checksum);
   const cursor = new RecordCursor();
   const marks: number[] = [];

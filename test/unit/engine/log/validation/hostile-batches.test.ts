@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { type CompressionCodec, compressionCodec } from '../../../../../engine/base/codec.ts';
 import { assignOffsets } from '../../../../../engine/log/validation/assign-offsets.ts';
-import { completeBatch, takeCompleted } from '../../../../../engine/log/validation/complete-batch.ts';
+import { applyCompleted, completeBatch } from '../../../../../engine/log/validation/complete-batch.ts';
 import { validateSmallInflated } from '../../../../../engine/log/validation/inflate-batch.ts';
 import { validateBatch } from '../../../../../engine/log/validation/validate-batch.ts';
 import { type ValidationConfig, ValidationResult } from '../../../../../engine/log/validation/validation-types.ts';
@@ -44,7 +44,7 @@ async function validate(bytes: Uint8Array, topic: HostileTopic, nowMs: number): 
   const batch = place.slice(7, 7 + out.batchBytes);
   if (status === 'ok' || status === 'rejected') return batch;
   const completed = await completeBatch(batch, config, nowMs, checksum, compression);
-  takeCompleted(completed, out);
+  applyCompleted(completed, out);
   return completed.replacement ?? batch;
 }
 

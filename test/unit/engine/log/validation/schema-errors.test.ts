@@ -20,7 +20,7 @@ ids.add('my-topic-key', 1);
 ids.add('my-topic-value', 2);
 ids.add('my-topic-value', 0x01020304);
 ids.add('other-value', 3);
-ids.finishReading();
+ids.markLoaded();
 
 const configOf = (ofKeys: boolean, ofValues: boolean, ids = memory) =>
   validationConfig({ topicPartition: 'my-topic-12', schemas: { ofKeys, ofValues, ofPayloads: false, ids } });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { MetadataNeeds } from '#engine/metadata/columns/metadata-needs.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { TopicRowState } from '#engine/metadata/columns/topic-writer.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
@@ -26,8 +26,8 @@ function topic(name: string, config = '') {
 function pair() {
   const writer = new SharedMetadataWriter(small);
   const reader = new SharedMetadata(structuredCloneShared(writer));
-  const reserved = (add: (needs: MetadataNeeds) => void) => {
-    const needs = new MetadataNeeds();
+  const reserved = (add: (needs: RequiredCapacity) => void) => {
+    const needs = new RequiredCapacity();
     add(needs);
     for (const message of writer.reserve(needs)) reader.addSegment(message);
   };
@@ -182,7 +182,7 @@ test('writes need a reservation once there are readers', () => {
 
 test('a row in a segment that the reader has not been given is not live, and not read', () => {
   const { writer, reader } = pair();
-  const needs = new MetadataNeeds();
+  const needs = new RequiredCapacity();
   needs.topics = 20;
   needs.partitions = 20;
   needs.entries.push(1024);

@@ -65,7 +65,7 @@ const request = fc.record({
 type Given = (typeof request extends fc.Arbitrary<infer T> ? T : never) & object;
 
 /** Drops the fields that the version lacks, which the encoder would reject. */
-function fit(given: Given, v: number): Init<FetchRequest> {
+function fitToVersion(given: Given, v: number): Init<FetchRequest> {
   const unknown = (fields: Given['unknownTaggedFields']) => (v >= 12 ? fields : []);
   return {
     ...given,
@@ -104,7 +104,7 @@ test('the view returns what was encoded', () => {
   const view = new FetchRequestView();
   fc.assert(
     fc.property(request, version, (given, v) => {
-      const { bytes, end } = lieInSharedMemory(fit(given, v), v);
+      const { bytes, end } = lieInSharedMemory(fitToVersion(given, v), v);
       view.open(bytes, 17, end, v);
       assert.equal(view.replicaId, given.replicaId);
       // A replica state that is all default is not sent, and then there is no epoch.
@@ -339,7 +339,7 @@ test('file regions are at the right positions among the other parts', () => {
 test('a truncated or mutated request either opens or throws a ProtocolError', () => {
   const view = new FetchRequestView();
   assertDamageIsHarmless(
-    fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),
+    fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fitToVersion(given, v), v), version: v })),
     (bytes, end, v) => view.open(bytes, 17, end, v),
     () => {
       let seen = 0;

@@ -42,7 +42,7 @@ const request = fc.record({
 });
 
 /** Drops the fields that the version lacks, which the encoder would reject. */
-function fit(message: Init<ProduceRequest>, atVersion: number): Init<ProduceRequest> {
+function fitToVersion(message: Init<ProduceRequest>, atVersion: number): Init<ProduceRequest> {
   if (atVersion >= 9) return message;
   const topicData = message.topicData!.map((topic) => ({
     ...topic,
@@ -60,7 +60,7 @@ test('the view returns what was encoded, on every pass', () => {
   const view = new ProduceRequestView();
   fc.assert(
     fc.property(request, version, (whole, atVersion) => {
-      const message = fit(whole, atVersion);
+      const message = fitToVersion(whole, atVersion);
       const { bytes, end } = lieInSharedMemory(message, atVersion);
       view.open(bytes, 17, end, atVersion);
       const id =
@@ -209,7 +209,7 @@ test('the writer produces the same bytes as the generated encoder', () => {
 test('a truncated or mutated request either opens or throws a ProtocolError', () => {
   const view = new ProduceRequestView();
   assertDamageIsHarmless(
-    fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fit(given, v), v), version: v })),
+    fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fitToVersion(given, v), v), version: v })),
     (bytes, end, v) => view.open(bytes, 17, end, v),
     (end) => {
       let seen = 0;

@@ -34,13 +34,13 @@ import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 const identity = { topic: 'topic', topicId: testTopicId, partition: 0 };
 const epochs = [{ epoch: 0, startOffset: 0 }];
 
-export interface SegmentChoices {
+export interface SegmentOptions {
   readonly aborted?: readonly AbortedTransaction[];
   /** The segment's offset range, if compaction has removed its first or last records. */
   readonly covers?: readonly [first: number, last: number];
 }
 
-export class TierStage {
+export class TierFixture {
   /** The segments below this offset are known to be deleted. */
   deletedBelow = 0;
   readonly clock = new SteppedClock();
@@ -60,18 +60,18 @@ export class TierStage {
       catchUp: async () => {},
       provenLogStart: (_: unknown, offset: number) => Math.max(offset, this.deletedBelow),
     };
-    const { ofShard, ofTier } = linkedPair(clock);
+    const { getShardField, ofTier } = linkedPair(clock);
     const settings = () => values;
     new TierReads({ store, clock, settings, health, counts: new TierCounts(), checksum, compression, metadata }).serve(
       ofTier,
     );
-    this.reads = new ShardReads(ofShard, clock, settings);
-    for (const link of [ofShard, ofTier]) link.open();
+    this.reads = new ShardReads(getShardField, clock, settings);
+    for (const link of [getShardField, ofTier]) link.open();
     clock.advance(1);
   }
 
   /** Returns the segment's stored log bytes, which a test may corrupt. */
-  async addSegment(batches: readonly Uint8Array[], { aborted = [], covers }: SegmentChoices = {}): Promise<Uint8Array> {
+  async addSegment(batches: readonly Uint8Array[], { aborted = [], covers }: SegmentOptions = {}): Promise<Uint8Array> {
     const [startOffset, endOffset] = covers ?? [batchBaseOffset(batches[0], 0), batchLastOffset(batches.at(-1)!, 0)];
     const [offsets, transactions] = [new OffsetIndex(startOffset), new TransactionIndex()];
     let sizeBytes = 0;
@@ -137,7 +137,7 @@ export class TierStage {
   }
 
   /** Fetches a page, and consumes all of it. */
-  async take(...[partition, ...rest]: Parameters<TierStage['fetch']>): Promise<TierPage> {
+  async take(...[partition, ...rest]: Parameters<TierFixture['fetch']>): Promise<TierPage> {
     const page = await this.fetch(partition, ...rest);
     if (page === null || typeof page === 'number') throw new Error(`no page at ${rest[0]}: ${page}`);
     this.reads.served(partition, page, page.upTo);

@@ -4,7 +4,7 @@ import { lookupTimestamp } from '#engine/log/offset-lookup.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type OffsetOrError, partOf } from '#engine/replica/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
-import { TierStage } from './tier-fixture.ts';
+import { TierFixture } from './tier-fixture.ts';
 
 const mib = 1024 * 1024;
 
@@ -14,7 +14,7 @@ function batches(from: number, count: number, batch: TestBatch = {}): Uint8Array
 }
 
 test('a read that outlasts its fetch continues, and the next fetch finds the page', async () => {
-  const stage = new TierStage();
+  const stage = new TierFixture();
   await stage.addSegment(batches(0, 5));
   const partition = await stage.partition();
   const { promise, resolve } = Promise.withResolvers<null>();
@@ -30,7 +30,7 @@ test('a read that outlasts its fetch continues, and the next fetch finds the pag
 });
 
 test('a sequential reader gets read-ahead, across segments; a single read does not', async () => {
-  const stage = new TierStage();
+  const stage = new TierFixture();
   for (let from = 0; from < 40; from += 10) await stage.addSegment(batches(from, 10, { valueBytes: 100_000 }));
   const partition = await stage.partition();
 
@@ -48,7 +48,7 @@ test('a sequential reader gets read-ahead, across segments; a single read does n
 });
 
 test('many partitions get their pages in turn, within the memory of a shard', async () => {
-  const stage = new TierStage();
+  const stage = new TierFixture();
   await stage.addSegment(batches(0, 8, { valueBytes: 1_000_000 }));
   const partitions = await Promise.all(Array.from({ length: 8 }, () => stage.partition()));
   const look = () => partitions.map((partition) => stage.reads.page(partition, 0, 8 * mib, false) !== null);
@@ -62,7 +62,7 @@ test('corrupt bytes are not served, and the read succeeds once the store is repa
   const size = testBatch().length;
   const places = { 'base offset': 0, length: 9, 'small length': 11, 'last offset': 26, record: size - 1 };
   for (const [what, at] of Object.entries(places)) {
-    const stage = new TierStage();
+    const stage = new TierFixture();
     const log = await stage.addSegment(batches(0, 4));
     const partition = await stage.partition();
     log[2 * size + at] ^= 0x41;
@@ -76,7 +76,7 @@ test('corrupt bytes are not served, and the read succeeds once the store is repa
 });
 
 test('aborted transactions are found in later segments, and only overlapping ones are returned', async () => {
-  const stage = new TierStage();
+  const stage = new TierFixture();
   const transactional = { producerId: 7n, producerEpoch: 0, isTransactional: true };
   const early = { producerId: 6, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 };
   const long = { producerId: 7, firstOffset: 2, lastOffset: 11, lastStableOffset: 9 };
@@ -93,7 +93,7 @@ test('aborted transactions are found in later segments, and only overlapping one
 });
 
 test('a page skips compacted offsets, and an offset without a segment is out of range only if it was deleted', async () => {
-  const stage = new TierStage();
+  const stage = new TierFixture();
   await stage.addSegment(batches(13, 2), { covers: [10, 19] });
   const partition = await stage.partition();
   const empty = await stage.take(partition, 16);
@@ -105,7 +105,7 @@ test('a page skips compacted offsets, and an offset without a segment is out of 
 });
 
 test('the fetch quota holds reads back without an error', async () => {
-  const stage = new TierStage({ 'remote.log.manager.fetch.max.bytes.per.second': '1000' });
+  const stage = new TierFixture({ 'remote.log.manager.fetch.max.bytes.per.second': '1000' });
   for (const from of [0, 1]) await stage.addSegment(batches(from, 1, { valueBytes: 41_000 }));
   const partition = await stage.partition();
   await stage.take(partition, 0);
@@ -115,7 +115,7 @@ test('the fetch quota holds reads back without an error', async () => {
 });
 
 test('reads beyond the limits of the node wait, and a lookup ends at its timeout', async () => {
-  const stage = new TierStage({ 'remote.log.reader.threads': '1', 'remote.log.reader.max.pending.tasks': '1' });
+  const stage = new TierFixture({ 'remote.log.reader.threads': '1', 'remote.log.reader.max.pending.tasks': '1' });
   for (const from of [0, 1, 2]) await stage.addSegment(batches(from, 1));
   const partition = await stage.partition();
   const { promise, resolve } = Promise.withResolvers<null>();
@@ -133,7 +133,7 @@ test('reads beyond the limits of the node wait, and a lookup ends at its timeout
 
 test('a replica that knows only the leader epochs on its disk finds its records in the tier', async () => {
   for (const epoch of [null, 0, 3]) {
-    const stage = new TierStage();
+    const stage = new TierFixture();
     for (const from of [0, 5]) await stage.addSegment(batches(from, 5, { timestampMs: 1 }));
     const partition = await stage.partition([]);
     if (epoch !== null) partition.log.assignEpoch(epoch);

@@ -127,7 +127,7 @@ test('a corrupt delayed record is not delivered, but those of other batches are'
   await send([{ value: 'whole', afterMs: 300 }]);
   await cluster.run(10);
   const path = `${clusterTopic}-0/${offsetFileName(0, fileSuffix.log)}`;
-  cluster.turnBit(1, path, Buffer.from(cluster.disks.get(1)!.contents()[path]!).indexOf('damaged'));
+  cluster.flipBit(1, path, Buffer.from(cluster.disks.get(1)!.contents()[path]!).indexOf('damaged'));
   await cluster.run(2000, 10);
   const { records } = await cluster.fetchAndWait(1, 0, 1, '');
   assert.deepEqual(

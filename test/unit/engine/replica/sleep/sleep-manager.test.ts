@@ -21,7 +21,7 @@ function openOn(cluster: ReplicaCluster, index = 0): number[] {
 }
 
 /** Advances time in larger steps than usual, aligned with the nodes' ticks. */
-async function pass(cluster: ReplicaCluster, ms: number): Promise<void> {
+async function advanceTime(cluster: ReplicaCluster, ms: number): Promise<void> {
   await cluster.run(stepMs - (cluster.clock.monotonicMs() % stepMs));
   await cluster.run(ms, stepMs);
 }
@@ -29,7 +29,7 @@ async function pass(cluster: ReplicaCluster, ms: number): Promise<void> {
 async function until(cluster: ReplicaCluster, check: () => boolean, what: string): Promise<void> {
   for (let waitedMs = 0; !check(); waitedMs += 50) {
     assert.ok(waitedMs < 20_000, `in vain: ${what}`);
-    await pass(cluster, 50);
+    await advanceTime(cluster, 50);
   }
 }
 
@@ -49,7 +49,7 @@ async function produce(cluster: ReplicaCluster, to: number, count = 1, index = 0
 
 test('a first record wakes its partition and no other, and waits for no fetch to end', async () => {
   const cluster = await start(longWaits, 13);
-  await pass(cluster, 500);
+  await advanceTime(cluster, 500);
   // These partitions share a leader, a shard and fetchers, whose fetches are delayed after the first record.
   for (const index of [0, 6, 12]) {
     assert.deepEqual(openOn(cluster, index), []);
@@ -68,7 +68,7 @@ test('an idle partition goes to sleep, changes leader while asleep, and wakes wi
   await untilAsleep(cluster);
   cluster.controller.moveLeader(cluster.controller.topics[0]!, 0);
   cluster.publish();
-  await pass(cluster, 100);
+  await advanceTime(cluster, 100);
   assert.deepEqual(openOn(cluster), []);
   assert.equal(await cluster.endOffsetAt(2, 0, -1), 3);
   assert.deepEqual(openOn(cluster), [2], 'a reader needs no follower');
@@ -83,7 +83,7 @@ async function openAndAsleep(): Promise<ReplicaCluster> {
   await produce(cluster, 1);
   const isAsleep = (id: number): boolean => cluster.nodes.get(id)!.partition(clusterTopic, 0).sleepState.isAsleep;
   await until(cluster, () => [1, 2, 3].every(isAsleep), 'all replicas sleep');
-  await pass(cluster, 2000);
+  await advanceTime(cluster, 2000);
   assert.deepEqual(openOn(cluster), [1, 2, 3]);
   return cluster;
 }
@@ -114,7 +114,7 @@ test('a sleeping follower that dies leaves the ISR only when a record needs it',
   const cluster = await start({ 'replica.lag.time.max.ms': '500' });
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
   cluster.kill(3);
-  await pass(cluster, 1500);
+  await advanceTime(cluster, 1500);
   assert.deepEqual(cluster.state(0).isr, [1, 2, 3]);
   await produce(cluster, 1);
   assert.deepEqual(cluster.state(0).isr, [1, 2]);
@@ -123,11 +123,11 @@ test('a sleeping follower that dies leaves the ISR only when a record needs it',
 
 test('a follower that missed a wake-up catches up later', async () => {
   const cluster = await start(shortIdle);
-  await pass(cluster, 100);
+  await advanceTime(cluster, 100);
   cluster.network.cut('1', '3');
   let code: number | undefined;
   cluster.produce(1, 0, testBatch(), (produced) => void (code = produced?.errorCode));
-  await pass(cluster, 1500);
+  await advanceTime(cluster, 1500);
   assert.equal(code, undefined);
   cluster.network.heal();
   await until(cluster, () => code !== undefined, 'the record is acknowledged');
@@ -203,7 +203,7 @@ test('a leader stays open until the metadata image has its latest ISR', async ()
   await until(cluster, () => cluster.state(0).isr.length === 3, 'the controller has it in sync');
   cluster.network.cut('1', '3');
   await until(cluster, () => !openOn(cluster).includes(2), 'the other follower sleeps');
-  await pass(cluster, 2000);
+  await advanceTime(cluster, 2000);
   const produced = await cluster.produceAndWait(1, 0, testBatch(), { timeoutMs: 300 });
   assert.equal(produced?.errorCode, errorCode.REQUEST_TIMED_OUT);
 });
@@ -235,7 +235,7 @@ test('a consumer is sent to the sleeping follower in its rack, and gets old and 
   assert.deepEqual(openOn(cluster), [3]);
   assert.equal((await cluster.fetchAndWait(1, 0, 2, 'rack-3')).preferredReadReplica, 3);
   await produce(cluster, 1);
-  await pass(cluster, 200);
+  await advanceTime(cluster, 200);
   assert.equal((await cluster.fetchAndWait(3, 0, 2, 'rack-3')).highWatermark, 3n);
 });
 
@@ -243,7 +243,7 @@ test('a sleeping partition wakes although its leader accepts no new connection',
   const cluster = await start(shortIdle, 4);
   await produce(cluster, 1);
   await untilAsleep(cluster);
-  await pass(cluster, 1_000);
+  await advanceTime(cluster, 1_000);
   const connects = t.mock.method(cluster.network, 'connect');
   // The second partition has never had a record.
   for (const index of [0, 3]) await produce(cluster, 1, 1, index);

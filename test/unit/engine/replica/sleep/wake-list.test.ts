@@ -131,13 +131,13 @@ test('a wake-up ends the wait of its own followers only', () => {
 test('rows are started in order, and no more than the limit at a time', () => {
   const turns = new OpenQueue(2);
   assert.deepEqual(
-    [1, 2, 3, 4, 5].map((row) => turns.tryAtOnce(row, row)),
+    [1, 2, 3, 4, 5].map((row) => turns.tryBeginNow(row, row)),
     [true, true, false, false, false],
   );
   assert.deepEqual(turns.begin(10, 6), []);
   turns.end(2);
   turns.remove(4);
-  assert.equal(turns.tryAtOnce(6, 6), false, 'it does not pass those that wait');
+  assert.equal(turns.tryBeginNow(6, 6), false, 'it does not pass those that wait');
   assert.deepEqual(turns.begin(10, 7), [3]);
   assert.deepEqual(turns.expire(6), [1]);
   assert.deepEqual(turns.begin(10, 8), [5]);

@@ -26,26 +26,26 @@ const messages = new Map(readSchema().messages.map((message) => [message.name, m
 const styles: readonly SampleStyle[] = ['full', 'random-1', 'random-2', 'null'];
 
 /** Decides authorization checks at random, and records them. */
-class AskedAccess implements Access {
+class RecordingAccess implements Access {
   readonly isFree = false;
   readonly asked = new Set<string>();
   private readonly random: SeededRandom;
   /** How many of ten checks are allowed. */
-  private readonly mercy: number;
+  private readonly allowedOutOfTen: number;
 
   constructor(seed: number, mercy: number) {
     this.random = new SeededRandom(seed);
-    this.mercy = mercy;
+    this.allowedOutOfTen = mercy;
   }
 
   allows(operation: string, resource: string): boolean {
     this.asked.add(`${operation} on ${resource}`);
-    return this.random.below(10) < this.mercy;
+    return this.random.below(10) < this.allowedOutOfTen;
   }
 
   allowsSome(operation: string, resource: string): boolean {
     this.asked.add(`${operation} on some ${resource}`);
-    return this.random.below(10) < this.mercy;
+    return this.random.below(10) < this.allowedOutOfTen;
   }
 }
 
@@ -89,7 +89,7 @@ const variants: Readonly<Record<number, readonly object[]>> = {
 };
 
 /** Runs the check of an API on samples. Returns the permissions that it asked for. */
-async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise<ReadonlySet<string>> {
+async function permissionsCheckedBy(key: number, check: AnyCheck, isPrivate = false): Promise<ReadonlySet<string>> {
   const { minVersion, maxVersion, name, flexibleFrom, loadResponse } = apiRow(key)!;
   const codec = await loadResponse();
   const all = new Set<string>();
@@ -108,7 +108,7 @@ async function askedBy(key: number, check: AnyCheck, isPrivate = false): Promise
       // Tagged fields begin with version 5 of CreateTopics.
       if (version < 5 && more === toRestore) continue;
       for (const mercy of [0, 3, 7, 10]) {
-        const access = new AskedAccess(version, mercy);
+        const access = new RecordingAccess(version, mercy);
         const checked = check(await sampleOf(key, 'Request', version, style, more), {
           access,
           principal: anonymous,
@@ -162,7 +162,7 @@ for (const [title, apis] of tables) {
     let count = 0;
     for (const { key, authorize } of apis) {
       if (authorize === 'atController' || authorize.check === unchecked) continue;
-      const asked = await askedBy(key, authorize.check);
+      const asked = await permissionsCheckedBy(key, authorize.check);
       assert.deepEqual([...asked].sort(), [...namedBy(authorize)].sort(), apiRow(key)!.name);
       count += 1;
     }
@@ -175,7 +175,7 @@ test('each private API requires exactly the permissions listed in its row', asyn
   assert.ok(checked.length >= 5);
   for (const { name, carrierKey, authorize } of checked) {
     assert.deepEqual(
-      [...(await askedBy(carrierKey, authorize.check, true))].sort(),
+      [...(await permissionsCheckedBy(carrierKey, authorize.check, true))].sort(),
       [...namedBy(authorize)].sort(),
       name,
     );

@@ -21,11 +21,11 @@ import {
   commitOf,
   frame,
   groupIn,
-  joining,
+  joinRequest,
   offsets,
   ownerOf,
   partitions,
-  readAgain,
+  reloadPartition,
   responseOf,
   shards,
   topic,
@@ -54,7 +54,7 @@ test('a group id that does not fit into a record is refused on every shard, and 
     const commit = commitOf(placeholder, [1], '');
     const refused = await call<OffsetCommitResponse>(group, client, apiKey.OffsetCommit, 8, commit, withBrokenText);
     assert.equal(refused.topics[0]!.partitions[0]!.errorCode, errorCode.INVALID_GROUP_ID);
-    const join = joining(placeholder);
+    const join = joinRequest(placeholder);
     const alone = await call<JoinGroupResponse>(group, client, apiKey.JoinGroup, 3, join, withBrokenText);
     assert.equal(alone.errorCode, errorCode.INVALID_GROUP_ID);
     const taken = await call<OffsetCommitResponse>(group, client, apiKey.OffsetCommit, 8, commitOf(neighbour, [1], ''));
@@ -65,7 +65,7 @@ test('a group id that does not fit into a record is refused on every shard, and 
 test('a member with text that does not fit into a record cannot join', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
-  const wanted = joining('g') as { protocols: object[] };
+  const wanted = joinRequest('g') as { protocols: object[] };
   const odd = [
     { ...wanted, protocolType: placeholder },
     { ...wanted, groupInstanceId: placeholder },
@@ -113,7 +113,7 @@ test('groups whose stored text is not UTF-8 are left out of the list, and all ot
   }
   const topicData = [{ name: offsets.name, partitionData: [{ index: partition, records: batch.build(checksum) }] }];
   await call<ProduceResponse>(group, client, apiKey.Produce, 9, { acks: -1, timeoutMs: 1000, topicData });
-  await readAgain(group, owner, topics.partitionRow(topics.findByNameString(offsets.name), partition));
+  await reloadPartition(group, owner, topics.partitionRow(topics.findByNameString(offsets.name), partition));
   const listed = await call<ListGroupsResponse>(group, client, apiKey.ListGroups, 4, {});
   assert.deepEqual(
     listed.groups.map(({ groupId, groupState }) => [groupId, groupState]),

@@ -27,11 +27,11 @@ import {
   call,
   commitOf,
   frame,
-  joining,
+  joinRequest,
   offsets,
   ownerOf,
   partitions,
-  readAgain,
+  reloadPartition,
   responseOf,
   shards,
   topic,
@@ -56,7 +56,7 @@ test('a group maps to the same partition as in Apache Kafka', () => {
 test('members on different shards form one group, and a waiting member blocks no other', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const clients = [0, 1, 2].map((shard) => group.connect(shard));
-  for (const client of clients) client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
+  for (const client of clients) client.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));
   await group.settle();
   const others = [0, 1, 2].map((shard) => group.connect(shard));
   for (const client of others) {
@@ -86,7 +86,7 @@ test('members on different shards form one group, and a waiting member blocks no
 test('pending joins do not block other requests, and closing a connection cancels its join', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const waiting = Array.from({ length: 1200 }, (_, index) => group.connect(index % shards));
-  for (const client of waiting) client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
+  for (const client of waiting) client.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));
   await group.settle();
   const other = group.connect(0);
   const described = await call<DescribeGroupsResponse>(group, other, apiKey.DescribeGroups, 4, { groups: ['g'] });
@@ -166,7 +166,7 @@ test('a re-elected partition loads in slices, reporting the load to new calls an
     await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', indexes, `${round}`));
   }
   const waiting = group.connect((owner + 1) % shards);
-  waiting.send(await frame(apiKey.JoinGroup, 3, joining('g')));
+  waiting.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));
   await group.settle();
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup('g', partitions));
@@ -227,7 +227,7 @@ test('invalid records are skipped, and the others are loaded, including compress
   const zipped = new BatchBuilder().append(group.clock.wallMs(), encoded.key, encoded.value);
   await produce(await zipped.buildCompressed(checksum, compression, compressionCodec.zstd));
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [3], 'after'));
-  await readAgain(group, owner, row);
+  await reloadPartition(group, owner, row);
   const request = { groups: [{ groupId: 'g', topics: null }] };
   const fetched = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, request);
   const found = fetched.groups[0]!.topics[0]!.partitions.map((one) => [one.partitionIndex, one.metadata]);
@@ -265,7 +265,7 @@ test('offsets that were committed in records of magic 0 and 1 are read, compress
   }
   await completed((done) => log.submit(done));
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [6], 'after'));
-  await readAgain(group, owner, row);
+  await reloadPartition(group, owner, row);
   const request = { groups: [{ groupId: 'g', topics: null }] };
   const fetched = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, request);
   const found = fetched.groups[0]!.topics[0]!.partitions.map((one) => [
@@ -289,7 +289,7 @@ test('groups become unavailable when their directory goes offline', async () => 
   const client = group.connect(owner);
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [1], ''));
   const waiting = group.connect((owner + 1) % shards);
-  waiting.send(await frame(apiKey.JoinGroup, 3, joining('g')));
+  waiting.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));
   await group.settle();
   disk.fail('for the test');
   const beat = { groupId: 'g', generationId: 1, memberId: 'm' };
@@ -341,7 +341,7 @@ test('offsets that are committed after the tombstone of their group are read (KA
   const response = await call<ProduceResponse>(group, client, apiKey.Produce, 9, request);
   assert.equal(response.responses[0]!.partitionResponses[0]!.errorCode, 0);
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [2], 'after'));
-  await readAgain(group, owner, topics.partitionRow(topics.findByNameString(offsets.name), partition));
+  await reloadPartition(group, owner, topics.partitionRow(topics.findByNameString(offsets.name), partition));
   const asked = { groups: [{ groupId: 'g', topics: null }] };
   const fetched = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, asked);
   const found = fetched.groups[0]!.topics[0]!.partitions.map((one) => [one.partitionIndex, one.metadata]);
@@ -404,7 +404,7 @@ test("a topic's offsets are deleted even while the offsets partitions are waitin
 test('members are not evicted for heartbeats that a stalled process did not read, but silent members are', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
-  client.send(await frame(apiKey.JoinGroup, 3, joining('g')));
+  client.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));
   await group.settle();
   group.clock.advance(3000);
   await group.settle();

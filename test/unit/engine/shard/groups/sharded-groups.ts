@@ -42,7 +42,7 @@ export async function call<T>(
   return response;
 }
 
-export function joining(groupId: string, memberId = ''): object {
+export function joinRequest(groupId: string, memberId = ''): object {
   const protocols = [{ name: 'range', metadata: new Uint8Array(0) }];
   const timeouts = { sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 60_000 };
   return { groupId, memberId, protocolType: 'other', protocols, ...timeouts };
@@ -65,7 +65,7 @@ export function ownerOf(group: ShardGroup, groupId: string): number {
 }
 
 /** Reloads the partition completely. */
-export async function readAgain(group: ShardGroup, owner: number, row: number): Promise<void> {
+export async function reloadPartition(group: ShardGroup, owner: number, row: number): Promise<void> {
   group.shards[owner]!.apply(shardDelta({ follow: [row] }));
   await group.settle();
   group.shards[owner]!.apply(shardDelta({ lead: [row] }));

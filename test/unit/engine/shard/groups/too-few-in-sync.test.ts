@@ -22,7 +22,7 @@ import {
   commitOf,
   frame,
   groupIn,
-  joining,
+  joinRequest,
   offsets,
   ownerOf,
   partitions,
@@ -112,7 +112,7 @@ test('under min ISR members are served and get the committed offsets; the rest t
   await send(apiKey.OffsetCommit, 8, commitOf(other, [1], 'before'));
   await replicated.copied();
   await send(apiKey.OffsetCommit, 8, commitOf(other, [1], 'after'));
-  const joins = await send(apiKey.JoinGroup, 3, joining('g'));
+  const joins = await send(apiKey.JoinGroup, 3, joinRequest('g'));
   await replicated.pass(3000);
   const joined = (await responseOf<JoinGroupResponse>(joins, apiKey.JoinGroup, 3))!;
   const member = { groupId: 'g', generationId: joined.generationId, memberId: joined.memberId };

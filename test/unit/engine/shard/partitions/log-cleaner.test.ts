@@ -48,7 +48,7 @@ async function write(group: ShardGroup, partition: number, records: number): Pro
   }
 }
 
-async function look(group: ShardGroup): Promise<void> {
+async function runCleanerCheck(group: ShardGroup): Promise<void> {
   group.clock.advance(15_000);
   group.shards[0]!.tick();
   await group.settle();
@@ -56,7 +56,7 @@ async function look(group: ShardGroup): Promise<void> {
 
 test('the next log is cleaned as soon as a cleaner thread is free, without waiting for a tick', async () => {
   const group = await dirtyShard(12, [1], (jobs) => jobs.clean);
-  await look(group);
+  await runCleanerCheck(group);
   for (let turn = 0; turn < 100; turn++) await group.settle();
   assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 12);
 });
@@ -71,7 +71,7 @@ test('a log whose cleaning keeps failing does not stop the cleaning of others', 
     }
     return jobs.clean(root, request, replace, done);
   });
-  for (let looks = 0; looks < 6; looks++) await look(group);
+  for (let looks = 0; looks < 6; looks++) await runCleanerCheck(group);
   assert.ok(tries.includes('keyed-2'), `${tries}`);
   assert.ok(tries.filter((log) => log !== 'keyed-2').length > 2, 'and it is tried again');
 });
@@ -85,16 +85,16 @@ test('if the cleaning of the dirtiest log fails, all others are cleaned before i
     setImmediate(() => done({ status: 'failed', detail: '', cleanedOffset: -1, bytesRead: 0, bytesWritten: 0 }));
     return { stop: () => {} };
   });
-  for (let looks = 0; looks < 5; looks++) await look(group);
+  for (let looks = 0; looks < 5; looks++) await runCleanerCheck(group);
   assert.deepEqual(tries.splice(0).sort(), ['keyed-0', 'keyed-1', 'keyed-2', 'keyed-3']);
   isFailing = true;
   for (const [partition, records] of [30, 50, 120, 70].entries()) await write(group, partition, records);
-  for (let looks = 0; looks < 6; looks++) await look(group);
+  for (let looks = 0; looks < 6; looks++) await runCleanerCheck(group);
   assert.deepEqual(tries.slice(0, 5), ['keyed-2', 'keyed-3', 'keyed-1', 'keyed-0', 'keyed-2']);
   // The failing log is still cleaned last when the others are dirty again.
   tries.length = 0;
   for (const partition of [0, 1, 3]) await write(group, partition, 60);
-  for (let looks = 0; looks < 4; looks++) await look(group);
+  for (let looks = 0; looks < 4; looks++) await runCleanerCheck(group);
   assert.deepEqual(tries.slice(0, 3).sort(), ['keyed-0', 'keyed-1', 'keyed-3']);
 });
 
@@ -104,12 +104,12 @@ test('records that replicas confirm late are cleaned even if nothing more is wri
     cleanings++;
     return jobs.clean(...asked);
   });
-  await look(group);
+  await runCleanerCheck(group);
   assert.equal(cleanings, 0);
   const [partition] = [...group.shards[0]!.replicas.live()];
   partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1);
   assert.equal(partition!.log.highWatermark, partition!.log.logEndOffset);
-  await look(group);
+  await runCleanerCheck(group);
   assert.equal(cleanings, 1);
 });
 
@@ -123,10 +123,10 @@ test('gauges show the dirtiest log, the number of uncleanable logs, and the age 
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 0, cleanerLookAgeMs: 0 });
   group.clock.advance(10_000);
   assert.equal(cleaner.gauges().cleanerLookAgeMs, 10_000);
-  await look(group);
+  await runCleanerCheck(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 100, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
   // Logs are cleaned one at a time.
-  for (let looks = 0; looks < 4; looks++) await look(group);
+  for (let looks = 0; looks < 4; looks++) await runCleanerCheck(group);
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
 });
 
@@ -169,6 +169,6 @@ test('a check that overlaps a config change does not keep its outdated results',
   t.mock.method(shard.replicas, 'live', slowly, { times: 1 });
   setLag('0');
   await group.settle();
-  for (let checks = 0; checks < 10; checks++) await look(group);
+  for (let checks = 0; checks < 10; checks++) await runCleanerCheck(group);
   assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 3);
 });

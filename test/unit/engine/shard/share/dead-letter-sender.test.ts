@@ -25,7 +25,7 @@ const copying = { ...bare, 'errors.deadletterqueue.copy.record.enable': 'true' }
 
 const text = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString();
 
-async function lettersIn(world: ShareWorld, partition = 0): Promise<Record<string, string | null>[]> {
+async function deadLettersIn(world: ShareWorld, partition = 0): Promise<Record<string, string | null>[]> {
   const letters = splitBatches(await world.read(topic, partition)).flatMap((batch) => {
     return [...recordsIn(batch, 0, compression, () => true).values()];
   });
@@ -39,10 +39,10 @@ async function lettersIn(world: ShareWorld, partition = 0): Promise<Record<strin
 const incompressible = (): string => randomBytes(1500).toString('base64');
 
 /** Compression is done outside the shards, in real time. */
-function untilLetters(world: ShareWorld, count: number): Promise<unknown> {
+function untilDeadLetters(world: ShareWorld, count: number): Promise<unknown> {
   return until(async () => {
     await world.pass(100);
-    return new Set((await lettersIn(world)).map((letter) => JSON.stringify(letter))).size >= count;
+    return new Set((await deadLettersIn(world)).map((letter) => JSON.stringify(letter))).size >= count;
   }, 'the letters are written');
 }
 
@@ -71,7 +71,7 @@ test('rejected records and records at the delivery limit become dead letters, on
   const rejected = { ...common, 'delivery.count': '1', message: 'Offset rejected by client.' };
   const exhausted = { ...common, 'delivery.count': '2', message: 'Offset delivery count exceeded the threshold.' };
   assert.deepEqual(
-    (await lettersIn(world)).sort((a, b) => Number(a.offset) - Number(b.offset)),
+    (await deadLettersIn(world)).sort((a, b) => Number(a.offset) - Number(b.offset)),
     [
       { ...rejected, partition: '0', offset: '0' },
       { ...rejected, partition: '1', offset: '1' },
@@ -113,7 +113,7 @@ test('a dead letter is sent to a remote leader, and counts only once it is ackno
   assert.match((await write('lost'))!, /NETWORK_EXCEPTION/);
   isReachable = true;
   assert.equal(await write('taken'), null);
-  assert.deepEqual(await lettersIn(there), [{ key: null, value: 'taken' }]);
+  assert.deepEqual(await deadLettersIn(there), [{ key: null, value: 'taken' }]);
   await there.lead(topic, 3, 1);
   assert.match((await write('refused'))!, /NOT_LEADER_OR_FOLLOWER/);
   assert.deepEqual(asked, new Array(3).fill([2, -1]));
@@ -129,8 +129,8 @@ test('a dead letter copies its record, even from a compressed batch, unless it i
   const member = world.member('a');
   await member.take(waiting);
   await member.settle([0, 0, accept], [1, 11, reject]);
-  await untilLetters(world, 11);
-  const letters = await lettersIn(world);
+  await untilDeadLetters(world, 11);
+  const letters = await deadLettersIn(world);
   assert.deepEqual(
     letters.map(({ value }) => value),
     ['two', null, 'x'.repeat(5000), ...'abcdefgh'],
@@ -157,7 +157,7 @@ test('dead letters wait indefinitely for their topic, across a leader change and
   world.createTopic(topic, enabled);
   await world.pass(5_000);
   assert.deepEqual(
-    (await lettersIn(world)).map(({ offset, value }) => `${offset} ${value}`),
+    (await deadLettersIn(world)).map(({ offset, value }) => `${offset} ${value}`),
     ['0 null', '1 two'],
   );
   assert.equal((await world.stored()).startOffset, 2);
@@ -179,7 +179,7 @@ test('a topic that has not opted in gets no dead letters, and they are archived 
   }
   await world.configure({});
   await world.pass(5_000);
-  assert.deepEqual(await lettersIn(world), []);
+  assert.deepEqual(await deadLettersIn(world), []);
   assert.equal((await world.stored()).startOffset, 1);
 });
 
@@ -196,7 +196,7 @@ test('a delayed record between two failed records is neither acquired nor dead-l
     await world.pass(30_000);
   }
   assert.deepEqual(
-    (await lettersIn(world)).map(({ value }) => value),
+    (await deadLettersIn(world)).map(({ value }) => value),
     ['one', 'two', 'one', 'two'],
   );
 });
@@ -208,15 +208,15 @@ test('an oversized dead letter waits alone, and earlier ones are not rewritten',
   const values = Array.from({ length: 40 }, (_, index) => `v${index}`);
   const records = [...values, large, 'behind'].map((value) => ({ value }));
   await world.produce(delayedBatch(records, world.group.clock.wallMs()));
-  await untilLetters(world, 41);
+  await untilDeadLetters(world, 41);
   for (let round = 0; round < 100; round++) await world.pass(1000);
-  const written = (await lettersIn(world)).map(({ value }) => value);
+  const written = (await deadLettersIn(world)).map(({ value }) => value);
   assert.deepEqual([...new Set(written)], [...values, 'behind']);
   assert.ok(written.length <= 3 * values.length, `${written.length} letters`);
   assert.equal(world.partition().delays!.deadCount, 1);
   await world.configureTopic(topic, enabled);
-  await untilLetters(world, 42);
-  assert.equal((await lettersIn(world)).at(-1)!.value, large);
+  await untilDeadLetters(world, 42);
+  assert.equal((await deadLettersIn(world)).at(-1)!.value, large);
 });
 
 test('dead-letter topics that form a cycle get no dead letters', async () => {
@@ -264,8 +264,8 @@ test('at share.version 1 a rejected record gets its dead letter, and is stored a
   assert.equal(await member.take(waiting), '0-0x2');
   world.createTopic(topic, enabled);
   await member.settle([0, 0, reject]);
-  await untilLetters(world, 1);
-  assert.deepEqual([(await lettersIn(world))[0]!.value, (await world.stored()).startOffset], ['one', 1]);
+  await untilDeadLetters(world, 1);
+  assert.deepEqual([(await deadLettersIn(world))[0]!.value, (await world.stored()).startOffset], ['one', 1]);
 });
 
 test('only a best-effort topic loses dead letters, and only if they keep failing and would stall delivery', async () => {

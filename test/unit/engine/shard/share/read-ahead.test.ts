@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
-import { ReadAhead, ReadAheads } from '#engine/shard/share/read-ahead.ts';
+import { ReadAhead, ReadAheadPool } from '#engine/shard/share/read-ahead.ts';
 import type { Page } from '#engine/shard/share/read-page.ts';
 import { readRecords } from '../../../../../client/read-records.ts';
 import { BatchBuilder } from '../../../../../engine/protocol/records/batch-builder.ts';
@@ -20,7 +20,7 @@ function pageOf(from: number, upTo: number, bases: readonly number[]): Page {
 }
 
 test('pages of a compacted log are joined, and a response gets only the batches that have its records', () => {
-  const ahead = new ReadAhead(new ReadAheads());
+  const ahead = new ReadAhead(new ReadAheadPool());
   ahead.add(pageOf(0, 12, [2, 4, 10]), 0);
   ahead.add(pageOf(12, 32, [20, 30]), 5);
   assert.deepEqual([ahead.has(4), ahead.has(5), ahead.batches.firstVisible(6)], [false, true, 10]);
@@ -35,7 +35,7 @@ test('pages of a compacted log are joined, and a response gets only the batches 
 });
 
 test('a shard keeps 64 MB of pages, and drops the oldest first', () => {
-  const all = new ReadAheads();
+  const all = new ReadAheadPool();
   const page = pageOf(0, 2, [0]);
   const large = new Uint8Array(8 * mib);
   large.set(page.bytes);
@@ -48,7 +48,7 @@ test('a shard keeps 64 MB of pages, and drops the oldest first', () => {
 });
 
 test('reads beyond 32 MB are queued and start in order', () => {
-  const all = new ReadAheads();
+  const all = new ReadAheadPool();
   const begun: number[] = [];
   const begin = (number: number): void => void (all.beginRead(8 * mib, () => begin(number)) && begun.push(number));
   for (let number = 0; number < 7; number++) begin(number);
@@ -84,7 +84,7 @@ test('trimmed batches have the acquired records, are inflated once, and do not h
     const all = read(page.bytes);
     const decompress = t.mock.fn(compression.decompress.bind(compression));
     const codecs = { checksum, compression: { ...compression, decompress } };
-    const ahead = new ReadAhead(new ReadAheads());
+    const ahead = new ReadAhead(new ReadAheadPool());
     ahead.add(page, 0);
     for (let offset = 0; offset < 200; offset++)
       assert.ok(ahead.trimmedBytesOf([rangeOf(offset, 1)], codecs).length < 200);

@@ -21,7 +21,7 @@ async function setUp(): Promise<{ world: ShareWorld; old: ShareMember }> {
   return { world, old };
 }
 
-async function makeAgain(world: ShareWorld, epoch: number): Promise<void> {
+async function recreateState(world: ShareWorld, epoch: number): Promise<void> {
   await world.deleteState();
   await world.reset(-1, epoch);
 }
@@ -31,8 +31,8 @@ const changes: readonly (readonly [string, (world: ShareWorld) => Promise<void>,
   ['a reset backwards in the same epoch', (world) => world.reset(1, stateEpoch), '1-5x1'],
   ['a reset to the start offset in the same epoch', (world) => world.reset(3, stateEpoch), '3-5x1'],
   ['a reset forwards in the same epoch', (world) => world.reset(5, stateEpoch), '5-5x1'],
-  ['a new group with a lower epoch', (world) => makeAgain(world, 1), '0-5x1'],
-  ['a new group with the same epoch', (world) => makeAgain(world, stateEpoch), '0-5x1'],
+  ['a new group with a lower epoch', (world) => recreateState(world, 1), '0-5x1'],
+  ['a new group with the same epoch', (world) => recreateState(world, stateEpoch), '0-5x1'],
 ];
 
 for (const [name, change, expected] of changes) {
@@ -52,7 +52,7 @@ test('a late acknowledgement does not move the start of a new group', async () =
   const { world, old } = await setUp();
   assert.equal(await old.take(), '3-3x2 5-5x2');
   await world.pass(20_000);
-  await makeAgain(world, 1);
+  await recreateState(world, 1);
   assert.equal(await old.settle([3, 3, accept]), 'NOT_LEADER_OR_FOLLOWER');
   assert.equal(await world.member('new').take(waiting), '0-5x1');
 });

@@ -11,7 +11,16 @@ import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '../../../../../native-bindings/checksum.ts';
 import { readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
-import { call, commitOf, offsets, ownerOf, partitions, readAgain, shards, topic } from '../groups/sharded-groups.ts';
+import {
+  call,
+  commitOf,
+  offsets,
+  ownerOf,
+  partitions,
+  reloadPartition,
+  shards,
+  topic,
+} from '../groups/sharded-groups.ts';
 
 /** A partition with one committed offset. */
 async function withOffset() {
@@ -37,7 +46,7 @@ async function readWithFailure(error: Error) {
     done(error as LogError, { lengthBytes: 0, nextOffset: -1, requiredBytes: 0 });
   };
   mock.method(log, 'readInto', failing, { times: 1 });
-  await readAgain(group, owner, row);
+  await reloadPartition(group, owner, row);
   return { group, fetched };
 }
 
@@ -54,7 +63,7 @@ test('batches that are larger than one read, and broken records, do not hide wha
     .append(0, key, Buffer.from(Buffer.from(value).toString('latin1').replace('kept', 'last'), 'latin1'));
   for (const batch of [broken.build(checksum), large.build(checksum)]) log.stage(batch, 0, batch.length);
   await completed((done) => log.submit(done));
-  await readAgain(group, owner, row);
+  await reloadPartition(group, owner, row);
   assert.deepEqual(await fetched(), ['last']);
   assert.equal(group.logger.lines.filter(({ message }) => message.startsWith('skipping a malformed record')).length, 1);
 });
@@ -88,6 +97,6 @@ test('a partition is not closed as idle while it is loading', async () => {
     readInto(location, target, done);
   };
   mock.method(log, 'readInto', watched, { times: 1 });
-  await readAgain(group, owner, row);
+  await reloadPartition(group, owner, row);
   assert.deepEqual([wasIdle, await fetched(), replicas.peek(row)!.isIdle], [[false], ['kept'], true]);
 });

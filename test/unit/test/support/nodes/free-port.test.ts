@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
 import { freePorts, freeRange } from '../../../../support/nodes/free-port.ts';
-import { dieWithUs } from '../../../../support/nodes/run-command.ts';
+import { killOnExit } from '../../../../support/nodes/run-command.ts';
 
 const support = join(import.meta.dirname, '../../../../support/nodes/free-port.ts');
 
@@ -15,7 +15,7 @@ async function portsOfAnother(t: TestContext): Promise<number[]> {
     console.log(JSON.stringify([...await freePorts(100), ...await freePorts(100)]));
     process.stdin.resume();`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: ['pipe', 'pipe', 'inherit'] });
-  dieWithUs(child);
+  killOnExit(child);
   t.after(() => child.kill('SIGKILL'));
   const [line] = await once(createInterface({ input: child.stdout! }), 'line');
   return JSON.parse(line);

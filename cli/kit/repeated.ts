@@ -1,5 +1,0 @@
-/** Returns the distinct duplicates. */
-export function repeated<Item>(items: readonly Item[]): Item[] {
-  const seen = new Set<Item>();
-  return [...new Set(items.filter((item) => seen.size === seen.add(item).size))];
-}

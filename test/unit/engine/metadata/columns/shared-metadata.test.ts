@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { noFutureLog } from '#engine/metadata/columns/partition-runtime.ts';
 import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { TopicRowState } from '#engine/metadata/columns/topic-writer.ts';
@@ -280,4 +281,29 @@ test('the columns agree with a plain model under creations, deletions and growth
     reader.partitions.forEachRow(() => live++);
     assert.equal(live, rows);
   }
+});
+
+test('a search for logs visits only their rows, and still finds them after a neighbouring row is reused', () => {
+  const bounds = fc.nat(210);
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(199)), bounds, bounds, (partitions, first, end) => {
+      const { writer, reader, create } = pair();
+      const neighbour = create(topic('old'), [state(1)]);
+      const topicRow = create(topic('large'), new Array(200).fill(state(1)));
+      const rows = partitions.map((partition) => reader.topics.partitionRow(topicRow, partition));
+      for (const row of rows) {
+        if (row % 3 === 0) reader.runtime.setFuture(row, { ...noFutureLog, directory: 1 });
+        else reader.runtime.setLogDirectory(row, 0);
+      }
+      writer.removeTopic(neighbour, 1);
+      writer.reclaim(1);
+      assert.equal(reader.topics.partitionRow(create(topic('new'), [state(1)]), 0), 0);
+      const visited: number[] = [];
+      reader.runtime.forEachRowWithLog((row) => visited.push(row), first, end);
+      assert.deepEqual(
+        visited,
+        rows.filter((row) => row >= first && row < end).sort((a, b) => a - b),
+      );
+    }),
+  );
 });

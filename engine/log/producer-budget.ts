@@ -9,8 +9,8 @@ export class ProducerBudget {
   idleSeconds = 0;
   /** The node is so far over budget that partitions with many producers reject new ones. */
   isExhausted = false;
-  /** Producers were added since the memory was last measured. */
-  hasGrown = false;
+  /** The number of producers that were added since the memory was last measured. */
+  addedCount = 0;
   evictedCount = 0;
   rejectedCount = 0;
 }

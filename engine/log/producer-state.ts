@@ -231,7 +231,7 @@ export class ProducerState {
   #install(table: ProducerTable, endOffset: number, ageOf: (seenSeconds: number) => number): void {
     this.clear(endOffset);
     this.#table = table;
-    this.#budget.hasGrown ||= table.size > 0;
+    this.#budget.addedCount += table.size;
     for (let row = 0; row < table.size * rowBytes; row += rowBytes) {
       const seenSeconds = this.#budget.nowSeconds - ageOf(table.int(row, intField.seenSeconds));
       table.setInt(row, intField.seenSeconds, seenSeconds);
@@ -293,7 +293,7 @@ export class ProducerState {
     if (row < 0) {
       if (table.size >= this.#evictionSize) this.#evictSurplus();
       row = table.rowFor(bytes, at + batchLayout.producerId);
-      this.#budget.hasGrown = true;
+      this.#budget.addedCount += 1;
     }
     table.setInt(row, intField.seenSeconds, this.#budget.nowSeconds);
     return row;

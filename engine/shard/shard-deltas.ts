@@ -113,7 +113,6 @@ function configChanged({ maintenance, cleaner }: DeltaTargets): void {
 function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: DeltaTargets, delta: ShardDelta) {
   groupTopics.changed(delta.imageOffset, delta.hasNewTopics);
   const { machines } = transactions;
-  const { topics, partitions } = replicas.metadata;
   for (const removed of delta.remove) {
     groups.drop(removed.row);
     machines.drop(removed.row);
@@ -134,11 +133,9 @@ function* applyRows({ replicas, groups, groupTopics, transactions, shareState }:
     yield;
   }
   for (const row of delta.follow) {
-    if (topics.isInternal(partitions.topicRow(row))) {
-      groups.drop(row);
-      machines.drop(row);
-      shareState.machines.drop(row);
-    }
+    groups.drop(row);
+    machines.drop(row);
+    shareState.machines.drop(row);
     replicas.update(row);
     yield;
   }

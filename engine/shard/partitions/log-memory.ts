@@ -10,7 +10,7 @@ import { NodeTotal } from '../../threads/node-total.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 
-/** How often producer state is measured while no producers are added. */
+/** How often producer state is measured while few producers are added. */
 const measureSeconds = 20;
 /** A producer's last-seen time is rounded down to seconds, and can lag by one tick. */
 const clockErrorSeconds = 2;
@@ -50,11 +50,14 @@ export class LogMemory {
     this.gauges.indexBytes = indexes.bytes;
     this.updateTime();
     this.report();
-    const isRoutine = this.gauges.producerEntries > 0 && producers.nowSeconds >= this.nextCheckSeconds;
-    const isDue = this.isOverBudget() || producers.hasGrown || isRoutine;
+    const hasProducers = this.gauges.producerEntries + producers.addedCount > 0;
+    const isRoutine = hasProducers && producers.nowSeconds >= this.nextCheckSeconds;
+    // A measurement visits every open partition, so with many of them it waits for about as many new producers.
+    const hasGrown = producers.addedCount > Math.max(0, replicas.liveCount - partitionsPerStep);
+    const isDue = this.isOverBudget() || hasGrown || isRoutine;
     if (!isDue || this.isChecking) return;
     this.isChecking = true;
-    producers.hasGrown = false;
+    producers.addedCount = 0;
     this.nextCheckSeconds = producers.nowSeconds + measureSeconds;
     const work = this.check(replicas);
     const checked = (): void => {

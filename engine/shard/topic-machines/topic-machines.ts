@@ -97,8 +97,9 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
 
   /** This node does not lead the partition any more. */
   drop(row: PartitionRow): void {
-    this.queue.delete(row);
-    this.failed.delete(row);
+    // This runs for every partition that the broker follows, and both maps are usually empty.
+    if (this.queue.size > 0) this.queue.delete(row);
+    if (this.failed.size > 0) this.failed.delete(row);
     const known = this.hosted.get(row);
     if (known === undefined) return;
     this.hosted.delete(row);

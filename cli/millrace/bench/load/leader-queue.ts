@@ -60,6 +60,8 @@ export class LeaderQueue {
   private readonly sequences: Int32Array;
   private inFlight = 0;
   private batchCount = 0;
+  /** No record is ready before this time. */
+  private nextSendMs = Number.NEGATIVE_INFINITY;
   /** The number of records whose linger time has elapsed, and how many of them go into each batch. */
   private readyRecords = 0;
   private recordsPerBatch = 0;
@@ -78,6 +80,7 @@ export class LeaderQueue {
 
   start(schedule: Schedule): void {
     this.schedule = schedule;
+    this.nextSendMs = Number.NEGATIVE_INFINITY;
     this.readyRecords = 0;
   }
 
@@ -87,6 +90,7 @@ export class LeaderQueue {
 
   /** Sends all ready records. Returns the time of the next send, or Infinity if the queue is waiting for an event. */
   send(nowMs: number): number {
+    if (nowMs < this.nextSendMs) return this.nextSendMs;
     const { workload, batches } = this.context;
     const { schedule, partitions } = this;
     while (this.failed === null && !schedule.isFinished(nowMs)) {
@@ -98,7 +102,8 @@ export class LeaderQueue {
         const dueCount = schedule.dueCount(nowMs);
         const lingeredMs = schedule.dueMs() + workload.lingerMs;
         if (dueCount === 0 || (dueCount < fullCount && nowMs < lingeredMs)) {
-          return Math.min(lingeredMs, schedule.dueMs(fullCount - 1));
+          this.nextSendMs = Math.min(lingeredMs, schedule.dueMs(fullCount - 1));
+          return this.nextSendMs;
         }
         const isSingle = !workload.isKeyed && workload.batchBytes === 0;
         this.readyRecords = isSingle ? 1 : Math.min(dueCount, partitions.length * batches.maxRecords);

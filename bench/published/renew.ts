@@ -69,7 +69,7 @@ export function renewRun({ name, command, warmSeconds }: PublishedRun, values: P
   const output = call === undefined ? ['--results', file] : ['--', ...call, '--out', file];
   try {
     const args = [...own, ...shared, ...output, ...timing];
-    if (!runScript(`bench/${script}`, args, stdout)) throw new Error('its command failed');
+    if (!runScript(`bench/${script}`, args, stdout) && !onlyPeerMissedSlo(file)) throw new Error('its command failed');
     const directory = values.to ?? (values['no-peer'] ? scratch : publishedDirectory);
     mkdirSync(directory, { recursive: true });
     // The time series would be most of the file.
@@ -82,6 +82,12 @@ export function renewRun({ name, command, warmSeconds }: PublishedRun, values: P
     else rmSync(scratch, { recursive: true });
     return false;
   }
+}
+
+/** `millrace bench` fails if a search finds no rate. For the peer, that is a result like any other. */
+function onlyPeerMissedSlo(file: string): boolean {
+  const failures = existsSync(file) ? readReport(file).failures : [];
+  return failures.length > 0 && failures.every((failure) => failure.startsWith('Apache Kafka did not meet p'));
 }
 
 /** `stdout` is a file descriptor. */

@@ -47,12 +47,8 @@ export const kafkaRows: readonly ResultRow[] = [
     ['Fleet at 300 ', 'Fleet, 300 records/s', 'Fleet，每秒 300 条'],
     ...[cores, p99, memory('broker memory MB')].map(headline),
   ),
-  rows('fleet-search', ['Fleet at 3,000 ', 'Fleet, 3,000 records/s', 'Fleet，每秒 3,000 条'], cores, p99),
-  rows(
-    'fleet-search',
-    ['Highest rate', 'Fleet, p99 within 50 ms', 'Fleet，p99 不超过 50 ms'],
-    headline(rate('records/s')),
-  ),
+  rows('fleet', ['Fleet at 3,000 ', 'Fleet, 3,000 records/s', 'Fleet，每秒 3,000 条'], cores, p99),
+  rows('fleet', ['Highest rate', 'Fleet, p99 within 50 ms', 'Fleet，p99 不超过 50 ms'], headline(rate('records/s'))),
   rows(
     'produce',
     ['Produce', 'Produce, 128 KiB batches', '生产，128 KiB 批次'],
@@ -71,6 +67,18 @@ export const kafkaRows: readonly ResultRow[] = [
   rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p99),
   rows('neighbours', ['Beside bulk', 'A small topic beside bulk producers', '与批量生产者共存的小主题'], p99),
   rows('neighbours', ['Beside a reconnect', 'A small topic beside a reconnect storm', '重连风暴中的小主题'], p99),
+  rows('neighbours', ['Beside a consumer', 'A small topic beside cold reads', '与冷数据读取共存的小主题'], p99),
+  rows(
+    'neighbours',
+    ['Beside Metadata', 'A small topic beside Metadata requests', '与 Metadata 请求共存的小主题'],
+    p99,
+  ),
+  rows(
+    'neighbours',
+    ['Beside short-lived', 'A small topic beside short-lived producers', '与短生命周期生产者共存的小主题'],
+    p99,
+  ),
+  rows('neighbours', ['Beside compaction', 'A small topic beside compaction', '与日志压实共存的小主题'], p99),
   rows('connections', ['claim connections-5000', '5,000 clients', '5,000 个客户端'], produceP99('p99 us')),
   rows(
     'failover',

@@ -75,7 +75,7 @@ test("with any runs measured, the README's rows are rows of the page, with the s
 });
 
 test('the README includes the worst row with its warning mark, even if it is not a headline', () => {
-  const reports = new Map([stored('fleet', 50), stored('java-producer', 50, { warnings: ['noisy'] })]);
+  const reports = new Map([stored('fleet', 80), stored('java-producer', 50, { warnings: ['noisy'] })]);
   assert.match(renderHeadlines(reports, 'english'), /^\| Java producer.* 50 \| 100 \| 2\.0× worse † \|$/m);
 });
 

@@ -48,7 +48,7 @@ export const producerLimits = {
   max: 1_000_000,
 } as const;
 
-/** New producers whose first batch was refused (engine/replica/refused-producers). */
+/** New producers whose first batch was refused (engine/replica/rejected-producers). */
 export const refusedProducerLimits = {
   /** Beyond this limit the producer that was refused longest ago is forgotten. */
   perPartition: 1000,

@@ -144,7 +144,7 @@ export class FollowedPartition implements FollowedLog {
   }
 
   get isThrottled(): boolean {
-    return this.partition.throttle.isFromFollower;
+    return this.partition.throttle.isFollowerThrottled;
   }
 
   get isPaused(): boolean {

@@ -39,7 +39,7 @@ export class ReplicationThrottle {
     return this.isListedIn(this.settings().leaderThrottled);
   }
 
-  get isFromFollower(): boolean {
+  get isFollowerThrottled(): boolean {
     return this.isListedIn(this.settings().followerThrottled);
   }
 

@@ -16,12 +16,13 @@ const scaledDown = {
 };
 
 for (const [name, options] of Object.entries(scaledDown)) {
-  test(`the published run ${name} fills all its rows`, (t) => {
+  test(`the published run ${name} fills its rows`, (t) => {
     const to = tempDirFor(t);
     const run = publishedRuns.find((each) => each.name === name)!;
-    const command = `${run.command.replace('2000000', '6')} ${options}`;
+    // The outcome of a rate search depends on the machine's speed, so the search is left out.
+    const command = `${run.command.replace('2000000', '6').replace(/ --slo \S+/, '')} ${options}`;
     assert.ok(renewRun({ ...run, command }, { to, disk: to, 'no-peer': true, rounds: '1', seconds: '1' }, output));
-    const rows = kafkaRows.filter((row) => row.run === name);
+    const rows = kafkaRows.filter((row) => row.run === name && row.measurement !== 'Highest rate');
     const table = renderResults(rows, readPublished(to), 'Apache Kafka');
     assert.equal(table.match(/\) \| [\d,.]+ \|/g)?.length, rows.length, table);
   });

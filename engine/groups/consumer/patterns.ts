@@ -33,7 +33,7 @@ export function arePatternsDue(needs: PatternRefreshState): boolean {
   return hasNew || patterns !== resolved.size || oldest < topicsVersion || nowMs > lastMs + refreshMs;
 }
 
-/** The message for INVALID_REGULAR_EXPRESSION. `fault` comes from `Patterns.faultIn`. */
+/** The message for INVALID_REGULAR_EXPRESSION. `fault` is the parser's error. */
 export function invalidPatternText(pattern: string, fault: string): string {
   return `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${fault}.`;
 }

@@ -213,8 +213,8 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a deposed coordinator keeps what it knew, and goes on with it when it leads again',
     file: 'engine/shard/topic-machines/topic-machines.ts',
-    from: 'if (known === undefined) return;\n    this.kept.delete(row);',
-    to: 'if (known?.partition.isLoaded !== false) return;\n    this.kept.delete(row);',
+    from: 'if (known === undefined) return;\n    this.hosted.delete(row);',
+    to: 'if (known?.partition.isLoaded !== false) return;\n    this.hosted.delete(row);',
     seeds: 300,
     withGroups: true,
   },

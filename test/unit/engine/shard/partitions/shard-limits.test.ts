@@ -140,3 +140,16 @@ test('a handoff waits for slow acknowledgements, and is counted as failed if the
   assert.deepEqual([placement.settledOwnerOf(slot), placement.handoffs, placement.failedHandoffs], [1 - owner, 1, 1]);
   assert.deepEqual(codes, [0]);
 });
+
+test('a few new producers per second do not make a shard measure all its partitions each time', async (t) => {
+  const partitions = 400;
+  const { append, pass, partitionOf } = nodeWith(1, partitions);
+  for (let index = 0; index < partitions; index++) append(index, from(0));
+  await pass(2, 1000);
+  const visits = t.mock.method(partitionOf(1).log.producers, 'entries');
+  for (let id = 1; id <= 25; id++) {
+    append(0, from(id));
+    await pass(1, 1000);
+  }
+  assert.equal(visits.mock.callCount(), 1);
+});

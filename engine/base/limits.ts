@@ -419,8 +419,8 @@ export const rpcLimits = {
   pendingRequests: 1000,
   /** The size of each connection's receive buffer. */
   landingBytes: 64 * kib,
-  /** Responses up to this size may reuse one buffer per connection. */
-  keptResponseBytes: 4 * 1024 * kib,
+  /** Responses up to this size may reuse one buffer per connection. It covers `replica.fetch.response.max.bytes`. */
+  keptResponseBytes: 12 * 1024 * kib,
   /** The reconnect backoff, which doubles with each consecutive failure. These are Kafka's defaults. */
   reconnectBackoffMs: 50,
   reconnectBackoffMaxMs: 1000,

@@ -1,4 +1,6 @@
 const sizeBytes = 4;
+/** A large shared buffer is released after this many consecutive frames that needed little of it. */
+const release = { minBytes: 1024 * 1024, usedShare: 1 / 16, frames: 200 };
 
 /**
  * Splits a stream into frames with an int32 size prefix. Memory use follows the bytes received, not the declared size:
@@ -14,6 +16,7 @@ export class FrameAssembler {
   #held = new Uint8Array(0);
   #heldBytes = 0;
   #lastFrameBytes = 0;
+  #smallFrameCount = 0;
 
   /**
    * @param frame receives each frame without its size prefix.
@@ -70,7 +73,9 @@ export class FrameAssembler {
   #ensureCapacity(bytes: number): void {
     const needed = this.#heldBytes + bytes;
     if (needed <= this.#held.length) return;
-    const grown = new Uint8Array(Math.min(this.#size, Math.max(needed, 2 * this.#held.length, this.#lastFrameBytes)));
+    // A shared buffer may outgrow this frame, or each slightly larger frame would need a new one.
+    const maxBytes = Math.max(this.#size, this.#keptBytes);
+    const grown = new Uint8Array(Math.min(maxBytes, Math.max(needed, 2 * this.#held.length, this.#lastFrameBytes)));
     grown.set(this.#held.subarray(0, this.#heldBytes));
     this.#held = grown;
   }
@@ -80,7 +85,10 @@ export class FrameAssembler {
     this.#lastFrameBytes = this.#heldBytes;
     this.#size = 0;
     this.#sizeRead = 0;
-    if (this.#held.length > this.#keptBytes) this.#held = new Uint8Array(0);
+    const { length } = this.#held;
+    const isSmall = length > release.minBytes && frame.length < length * release.usedShare;
+    this.#smallFrameCount = isSmall ? this.#smallFrameCount + 1 : 0;
+    if (length > this.#keptBytes || this.#smallFrameCount === release.frames) this.#held = new Uint8Array(0);
     this.#heldBytes = 0;
     this.#frame(frame);
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { rpcLimits } from '#engine/base/limits.ts';
 import { FrameAssembler } from '../../../../engine/protocol/frame-assembler.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
@@ -89,4 +90,20 @@ test("a frame's declared size allocates no memory", () => {
     frames.landed(room.length);
     arrived += room.length;
   }
+});
+
+test('replica fetch responses of up to the default limit share a few buffers, which are released when traffic drops', () => {
+  const buffers: ArrayBufferLike[] = [];
+  const frames = new FrameAssembler(2 ** 27, ({ buffer }) => void buffers.push(buffer), {
+    keptBytes: rpcLimits.keptResponseBytes,
+  });
+  const stream = Buffer.alloc(11 * 2 ** 20);
+  const receive = (length: number): void => {
+    stream.writeInt32BE(length);
+    assert.ok(frames.take(stream.subarray(0, 4 + length)));
+  };
+  for (let mebibytes = 3; mebibytes <= 10.5; mebibytes += 0.5) receive(mebibytes * 2 ** 20);
+  assert.equal(new Set(buffers).size, 3);
+  for (let count = 0; count < 300; count++) receive(100);
+  assert.equal(buffers.at(-1)!.byteLength, 100);
 });

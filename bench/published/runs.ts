@@ -26,15 +26,15 @@ function run(name: string, minutes: number, warmSeconds: number, command: string
 }
 
 export const publishedRuns: readonly PublishedRun[] = [
-  run('fleet', 17, threeNodes, 'main.ts against -- fleet --rate 300,3000 --slo p99=50ms'),
+  run('fleet', 22, threeNodes, 'main.ts against -- fleet --rate 300,3000 --slo p99=50ms'),
   run('produce', 3, oneNode, 'main.ts against -- produce --seconds 2'),
   run('backlog', 4, oneNode, 'main.ts against -- backlog'),
   run('latency', 3, oneNode, 'main.ts against -- latency --rate 2000'),
-  run('replicated', 7, threeNodes, 'main.ts against -- claims --only streams'),
-  run('neighbours', 13, oneNode, 'main.ts against --nodes 1 -- neighbours --seconds 3'),
+  run('replicated', 8, threeNodes, 'main.ts against -- claims --only streams'),
+  run('neighbours', 12, oneNode, 'main.ts against --nodes 1 -- neighbours --seconds 3'),
   run('single-records', 3, oneNode, `main.ts --workload produce-1 ${shortRounds}`),
   run('java-producer', 4, oneNode, `main.ts --workload java-produce ${shortRounds}`),
-  run('connections', 4, oneNode, 'claims/main.ts --on disk --only connections-5000'),
+  run('connections', 8, oneNode, 'claims/main.ts --on disk --only connections-5000'),
   run('failover', 4, 0, 'main.ts cluster --only failover --rounds 5 --first-rounds 0'),
   run('start', 2, 0, 'main.ts --workload start --rounds 5'),
   run('partitions-1', 2, 0, 'main.ts against --no-peer -- partitions 2000000 --in-use 7000'),

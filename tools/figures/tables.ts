@@ -110,8 +110,7 @@ export function renderHeadlines(all: Reports, language: Language): string {
   const advantageOf = ({ judged }: Result): number => judged!.ratio ** (lowerIsBetter(judged!.figure) ? -1 : 1);
   const [worst] = results.filter(({ judged }) => judged !== null).sort((a, b) => advantageOf(a) - advantageOf(b));
   const shown = results.filter(
-    (each) =>
-      each === worst || (each.row.isHeadline && (each.row.run === 'fleet' || reports.has(each.row.run))),
+    (each) => each === worst || (each.row.isHeadline && (each.row.run === 'fleet' || reports.has(each.row.run))),
   );
   const mark = shown.some(({ warnings }) => warnings.length > 0) ? [words[language].mark] : [];
   return [...tableOf(shown, reports, 'Apache Kafka', language), ...mark].join('\n');

@@ -65,6 +65,11 @@ export class FrameAssembler {
     return this.#held.subarray(this.#heldBytes, this.#size);
   }
 
+  /** Leaves the shared buffer to the receiver of the last frame, unless the next frame has already begun. */
+  detachBuffer(): void {
+    if (this.#sizeRead < sizeBytes) this.#held = new Uint8Array(0);
+  }
+
   landed(length: number): void {
     this.#heldBytes += length;
     if (this.#heldBytes === this.#size) this.#complete();

@@ -224,6 +224,8 @@ class Connection implements TransportEvents {
       return;
     }
     this.isOpen = false;
+    // Authentication does not wait until the caller is done with its last response, so it must not overwrite that.
+    this.#frames.detachBuffer();
     begun.then((renewAfterMs) => {
       if (this.#isDropped) return;
       if (renewAfterMs === null) {
@@ -290,6 +292,8 @@ class Connection implements TransportEvents {
       return this.#fail();
     }
     this.#pending.shift();
+    // An authentication response may follow while this one is still in use.
+    if (!this.isOpen) this.#frames.detachBuffer();
     const body = frame.subarray(reader.position);
     if (call.isAuthenticationRequest !== true) this.#events.onResponse(call, body);
     else {

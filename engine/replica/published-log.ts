@@ -119,5 +119,6 @@ export class PublishedLog {
   /** The log is closed. When it is opened again, its files are compared with these offsets and this size. */
   closed(): void {
     this.end();
+    if (!this.isForgotten) this.runtime.setClosedSegmentCount(this.row, this.log.segmentCount);
   }
 }

@@ -71,6 +71,8 @@ export const runtimeColumn = {
   futureRecoveryPoint: 22,
   /** 1: the log could not be opened. The controller is told that the replica is lost, so that another one leads. */
   isUnusable: 24,
+  /** The number of segments when the log was last closed. */
+  closedSegmentCount: 25,
   /** In every 32nd row, one bit for each of the 32 rows from there that has ever had a log or a future log. */
   logBitmap: 31,
 } as const;

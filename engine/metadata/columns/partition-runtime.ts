@@ -63,6 +63,10 @@ export class PartitionRuntime {
     return this.table.readInt64(row, runtimeColumn.sizeBytes);
   }
 
+  closedSegmentCount(row: PartitionRow): number {
+    return this.table.readInt32(row, runtimeColumn.closedSegmentCount);
+  }
+
   /** 0: not set. */
   nextRetentionMs(row: PartitionRow): TimestampMs {
     return this.table.readInt64(row, runtimeColumn.nextRetentionMs);
@@ -133,6 +137,10 @@ export class PartitionRuntime {
 
   setRecoveryPoint(row: PartitionRow, recoveryPoint: Offset): void {
     this.table.setInt64(row, runtimeColumn.recoveryPoint, recoveryPoint);
+  }
+
+  setClosedSegmentCount(row: PartitionRow, count: number): void {
+    this.table.setInt32(row, runtimeColumn.closedSegmentCount, count);
   }
 
   setNextRetentionMs(row: PartitionRow, atMs: TimestampMs): void {

@@ -30,6 +30,9 @@ interface CheckResult {
   readonly topicGeneration: number;
   /** Records above the high watermark are not cleaned. */
   readonly highWatermark: number;
+  /** Retention, a repair or a move can roll or delete segments without a new record. */
+  readonly segmentCount: number;
+  readonly sizeBytes: number;
   readonly dirtyRatio: number;
   /** The wall-clock time at which the log may become due without new records. */
   readonly nextCheckMs: number;
@@ -175,15 +178,11 @@ export class LogCleaner {
 
   private recordPlan(partition: Partition, plan: CleaningPlan, candidates: Candidate[]): void {
     const { row, topicGeneration } = partition.identity;
+    const { highWatermark, segmentCount, sizeBytes } = partition.log;
     const { isDue, dirtyRatio, nextCheckMs } = plan;
     if (isDue) candidates.push({ row, topicGeneration, dirtyRatio, triedMs: this.tried.get(row) ?? 0 });
     else
-      this.checkResults.set(row, {
-        topicGeneration,
-        highWatermark: partition.log.highWatermark,
-        dirtyRatio,
-        nextCheckMs,
-      });
+      this.checkResults.set(row, { topicGeneration, highWatermark, segmentCount, sizeBytes, dirtyRatio, nextCheckMs });
   }
 
   private visit(
@@ -212,8 +211,8 @@ export class LogCleaner {
         yield;
         const row = topics.partitionRow(topicRow, partition);
         if (row < 0 || !partitions.isLive(row) || !this.mayBeCleaned(row)) continue;
-        const look = known.get(row);
-        if (look !== undefined && this.isUnchanged(row, look, nowMs)) checkResults.set(row, look);
+        const result = known.get(row);
+        if (result !== undefined && this.isUnchanged(row, result, nowMs)) checkResults.set(row, result);
         else rows.push(row);
       }
     }
@@ -229,10 +228,17 @@ export class LogCleaner {
     return !this.cleaning.has(row) && this.uncleanable.get(row) !== partitions.topicGeneration(row);
   }
 
-  private isUnchanged(row: PartitionRow, look: CheckResult, nowMs: number): boolean {
-    const { partitions, runtime } = this.options.replicas.metadata;
-    const isSame = look.topicGeneration === partitions.topicGeneration(row);
-    return isSame && look.highWatermark === runtime.highWatermark(row) && nowMs < look.nextCheckMs;
+  private isUnchanged(row: PartitionRow, result: CheckResult, nowMs: number): boolean {
+    const { replicas } = this.options;
+    const { partitions, runtime } = replicas.metadata;
+    const open = replicas.peek(row);
+    return (
+      nowMs < result.nextCheckMs &&
+      result.topicGeneration === partitions.topicGeneration(row) &&
+      result.highWatermark === runtime.highWatermark(row) &&
+      result.sizeBytes === runtime.sizeBytes(row) &&
+      result.segmentCount === (open?.hasLog ? open.log.segmentCount : runtime.closedSegmentCount(row))
+    );
   }
 
   /** Returns false if all of the node's cleaner threads are in use. */

@@ -54,11 +54,14 @@ async function runCleanerCheck(group: ShardGroup): Promise<void> {
   await group.settle();
 }
 
+const cleanedCount = (group: ShardGroup): number =>
+  group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length;
+
 test('the next log is cleaned as soon as a cleaner thread is free, without waiting for a tick', async () => {
   const group = await dirtyShard(12, [1], (jobs) => jobs.clean);
   await runCleanerCheck(group);
   for (let turn = 0; turn < 100; turn++) await group.settle();
-  assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 12);
+  assert.equal(cleanedCount(group), 12);
 });
 
 test('a log whose cleaning keeps failing does not stop the cleaning of others', async () => {
@@ -170,5 +173,65 @@ test('a check that overlaps a config change does not keep its outdated results',
   setLag('0');
   await group.settle();
   for (let checks = 0; checks < 10; checks++) await runCleanerCheck(group);
-  assert.equal(group.logger.lines.filter(({ message }) => message === 'a log was cleaned').length, 3);
+  assert.equal(cleanedCount(group), 3);
+});
+
+async function applyRetention(group: ShardGroup, closesLog: boolean): Promise<void> {
+  const { replicas, maintenance } = group.shards[0];
+  const [partition] = replicas.live();
+  maintenance.checkRetentionSoon();
+  maintenance.tick();
+  await group.settle();
+  if (closesLog) assert.ok(replicas.dropIdle(partition, () => {}));
+  await group.settle();
+}
+
+function shardWithConfigs(more: Record<string, string>): ShardGroup {
+  const disk = new SimulatedDisk();
+  const jobs = { checkBatch: (): never => assert.fail('nothing is compressed'), clean: jobsOver(disk).clean };
+  const topicConfigs = new Map([...configs, ...Object.entries(more)]);
+  const topic = { name: 'keyed', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1, configs: topicConfigs };
+  const settings = { 'log.initial.task.delay.ms': '3600000', 'log.retention.check.interval.ms': '3600000' };
+  return new ShardGroup(1, [topic], disk, jobs, {}, settings);
+}
+
+for (const [state, closesLog] of [
+  ['open', false],
+  ['closed', true],
+] as const) {
+  test(`a segment that local retention rolls is cleaned without new records: ${state} log`, async () => {
+    const tiered = { 'remote.storage.enable': 'true', 'millrace.remote.compacted': 'true', 'local.retention.ms': '1' };
+    const group = shardWithConfigs(tiered);
+    await write(group, 0, 2);
+    await runCleanerCheck(group);
+    assert.equal(cleanedCount(group), 0);
+    await applyRetention(group, closesLog);
+    for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
+    assert.equal(cleanedCount(group), 1);
+  });
+
+  test(`a log that retention makes dirty enough is cleaned without new records: ${state} log`, async () => {
+    const group = shardWithConfigs({ 'cleanup.policy': 'compact,delete', 'min.cleanable.dirty.ratio': '0.9' });
+    await write(group, 0, 30);
+    for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
+    const [partition] = group.shards[0].replicas.live();
+    const { cleanedOffset } = partition.log;
+    await write(group, 0, 10);
+    for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
+    assert.equal(cleanedCount(group), 1);
+    assert.ok(partition.log.deleteRecordsBefore(cleanedOffset));
+    await applyRetention(group, closesLog);
+    for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
+    assert.equal(cleanedCount(group), 2);
+  });
+}
+
+test('a closed log that has not changed is not opened for another check', async (t) => {
+  const group = shardWithConfigs({});
+  await write(group, 0, 2);
+  await runCleanerCheck(group);
+  await applyRetention(group, true);
+  const open = t.mock.method(group.shards[0].replicas, 'open');
+  for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
+  assert.equal(open.mock.callCount(), 0);
 });

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnLimits } from '#engine/base/turn-limits.ts';
 import { threadSockets } from '#engine/io/net/native-sockets.ts';
+import type { NativeTransport } from '#engine/io/net/native-transport.ts';
 import { turnTimer } from '#engine/io/turn-timer.ts';
 import { createDoorbells, ringDoorbell } from '#engine/ring/doorbell.ts';
 import { Sleeper } from '#engine/ring/wait.ts';
+import { pollOut } from '#native/sockets.ts';
 import { acceptedConnection } from '../../../../support/worlds/accepted-connection.ts';
 import { MemoryEvents, WriteLedger } from '../../../../support/worlds/memory-events.ts';
 
@@ -52,6 +54,24 @@ test('a resumed connection receives everything that was sent during the pause', 
   await events.until(() => events.receivedBytes === 'here'.length + 1000);
   client.end();
   await events.until(() => events.hasEnded);
+});
+
+test('a blocked write continues after a read event that was polled before the pause', { skip }, async (t) => {
+  const { server, client } = await acceptedConnection(t, new MemoryEvents(), 'here');
+  const watch = t.mock.method(sockets!.native, 'watch');
+  const ledger = new WriteLedger();
+  const sentBytes = 64 * 1024 * 1024;
+  // An earlier event of the same poll pauses the connection and writes to it.
+  server.pauseReading();
+  ledger.write(server, new Uint8Array(sentBytes));
+  (server as NativeTransport).readable();
+  assert.equal(watch.mock.calls.at(-1)!.arguments[1], pollOut);
+  let receivedBytes = 0;
+  for await (const chunk of client) {
+    receivedBytes += chunk.length;
+    if (receivedBytes === sentBytes) break;
+  }
+  assert.deepEqual(ledger.outcomes, [[false]]);
 });
 
 test('a sleeping thread is always woken through its token, and runs a turn immediately', { skip }, async (t) => {

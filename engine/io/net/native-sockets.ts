@@ -11,6 +11,7 @@ import {
 } from '../../../native-bindings/sockets.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { turnTimer } from '../turn-timer.ts';
+import { BufferedReads } from './buffered-reads.ts';
 import { BulkEvents } from './bulk-events.ts';
 
 const pollsPerTurn = 3;
@@ -31,6 +32,7 @@ export interface PolledSocket {
 /** The native sockets of this thread: their owners, and the events on them. */
 class SocketTable {
   readonly native: NativeSockets;
+  readonly bufferedReads = new BufferedReads(hasTimeForSockets);
   readonly #events = new Int32Array(2 * eventsAtOnce);
   readonly #sockets: (PolledSocket | undefined)[] = [];
   readonly #free: number[] = [];

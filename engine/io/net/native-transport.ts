@@ -12,8 +12,8 @@ import {
   type TransportEvents,
 } from '../../base/transport.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
-import { turnTimer } from '../turn-timer.ts';
 import { Addressed } from './addressed.ts';
+import type { BufferingSocket } from './buffered-reads.ts';
 import { closeOffered, descriptorOf } from './hand-over.ts';
 import { hasTimeForSockets, type PolledSocket, type SocketTable } from './native-sockets.ts';
 
@@ -51,7 +51,7 @@ const watchUnknown = -2;
  * A Transport over a native socket. Writes reach the kernel immediately, or in one system call at `uncork`. Bytes that
  * it does not accept are queued until the socket is writable. File regions are sent with zero copy.
  */
-export class NativeTransport extends Addressed implements Transport, PolledSocket {
+export class NativeTransport extends Addressed implements Transport, PolledSocket, BufferingSocket {
   readonly #table: SocketTable;
   #events!: TransportEvents;
   #slot = -1;
@@ -226,9 +226,11 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
   /** Reads bytes that are already decrypted and buffered, since they trigger no poll event. */
   #readPending(): void {
     if (!this.#isReading || this.#isClosed || this.#channel.hasPending?.(this.#slot) !== 1) return;
-    turnTimer.defer(() => {
-      if (!this.#isClosed && this.#isReading && !this.#hasEnded) this.readable();
-    });
+    this.#table.bufferedReads.add(this.#slot, this);
+  }
+
+  readBuffered(): void {
+    if (!this.#isClosed && this.#isReading && !this.#hasEnded) this.readable();
   }
 
   end(): void {

@@ -278,6 +278,35 @@ describe('native TLS', { skip: threadTls() === null && 'tls.c was not compiled' 
     assert.ok(client.events.bytes().equals(sent));
   });
 
+  it('reads the buffered bytes of bulk connections within the time limit, and loses none', async (t) => {
+    t.mock.property(turnLimits as { socketsMs: number }, 'socketsMs', 0);
+    t.mock.property(turnLimits, 'bulkBytes', 10);
+    const { listener, accepted } = await served(t);
+    const sent = Buffer.alloc(8000);
+    new SeededRandom(3).fill(sent);
+    let [readsSincePoll, maxReads] = [0, 0];
+    const clients: Client[] = [];
+    for (let index = 0; index < 12; index++) {
+      const client = await connected(t, listener.port, certificates.material(null));
+      const { events } = accepted[index];
+      clients.push(client);
+      client.transport.write(sent.subarray(0, 10));
+      await events.until(() => events.receivedBytes === 10);
+      // Each read leaves most of the TLS record in OpenSSL's buffer.
+      events.receiveBuffer = () => {
+        maxReads = Math.max(maxReads, ++readsSincePoll);
+        return events.landingPlace.subarray(0, 100);
+      };
+    }
+    for (const { transport } of clients) transport.write(sent.subarray(10));
+    while (accepted.some(({ events }) => events.receivedBytes < sent.length)) {
+      await new Promise(setImmediate);
+      readsSincePoll = 0;
+    }
+    assert.ok(maxReads <= 3, `${maxReads} reads in one iteration of the event loop`);
+    for (const { events } of accepted) assert.ok(events.bytes().equals(sent));
+  });
+
   it('closes a connection whose handshake is running in the pool, and serves the next', async (t) => {
     const { listener, accepted } = await served(t);
     const { tls } = threadTls()!;

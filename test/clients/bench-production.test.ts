@@ -108,7 +108,7 @@ test('a fleet on the nodes of two installations reports the CPU time and memory 
 
 test('every neighbour load runs, and its failures are reported', async () => {
   const { measurements, warnings } = await reportOf(`neighbours --intensity 0.05 ${server} ${brief} --seconds 0.1`);
-  assert.equal(measurements.length, 7);
+  assert.equal(measurements.length, 8);
   for (const each of measurements.slice(1)) {
     assert.ok(
       Object.entries(summaryOf(each)).some(([name, value]) => name.startsWith('tenant') && value > 0),

@@ -11,7 +11,15 @@ export const defaultTiming = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
 /** A round covers two offset commits of each group. */
 export const fleetTiming = { seconds: 10, rounds: 5, warmUpSeconds: 30 };
 export const neighbourTiming = { seconds: 4, rounds: 5, warmUpSeconds: 15 };
-export const tenantNames = ['bulk', 'cold-reads', 'reconnects', 'metadata', 'short-lived', 'compaction'] as const;
+export const tenantNames = [
+  'bulk',
+  'cold-reads',
+  'reconnects',
+  'metadata',
+  'list-offsets',
+  'short-lived',
+  'compaction',
+] as const;
 export type TenantName = (typeof tenantNames)[number];
 
 export interface TargetFlags extends CommonOptions {

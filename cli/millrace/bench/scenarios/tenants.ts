@@ -1,6 +1,9 @@
 /** The tenants of `millrace bench neighbours`. */
+import { allOrError, byTopic } from '../../../../client/call-leaders.ts';
 import { KnownCluster } from '../../../../client/cluster.ts';
+import { listOffsets } from '../../../../client/list-offsets.ts';
 import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { encodeListOffsetsRequest } from '../../../../engine/protocol/generated/list-offsets-request.js';
 import { encodeMetadataRequest } from '../../../../engine/protocol/generated/metadata-request.js';
 import { batchNextOffset } from '../../../../engine/protocol/records/batch-view.ts';
 import { Writer } from '../../../../engine/protocol/writer.ts';
@@ -91,6 +94,30 @@ async function metadata(client: TenantClient, round: TenantRound): Promise<Tenan
   };
 }
 
+async function endOffsets(client: TenantClient, round: TenantRound): Promise<TenantLoad> {
+  const { cluster, topics } = client;
+  await client.prepare(round, { topics: Math.ceil(80 * Math.min(1, round.intensity)), partitions: 50, replicas: 1 }, 0);
+  // The measured responses are not decoded, so this one proves that the requests succeed.
+  const ends = topics.partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
+  await allOrError(listOffsets(cluster, ends, 'read_uncommitted', true));
+  const leaders = [...Map.groupBy(topics.partitions, ({ leader }) => leader)].map(async ([leader, led]) => {
+    const broker = await cluster.connections.to(await cluster.addressOf(leader));
+    const version = broker.versionOf(apiKey.ListOffsets);
+    const request = {
+      replicaId: -1,
+      topics: [...byTopic(led)].map(([name, own]) => ({
+        name,
+        partitions: own.map(({ partition }) => ({ partitionIndex: partition, timestamp: -1n })),
+      })),
+    };
+    const writer = new Writer();
+    encodeListOffsetsRequest(writer, request, version);
+    return () => broker.connection.exchange(apiKey.ListOffsets, version, writer.toBytes());
+  });
+  const senders = await Promise.all(leaders);
+  return { operation: () => Promise.all(senders.map((send) => send())) };
+}
+
 async function shortLived(client: TenantClient, round: TenantRound): Promise<TenantLoad> {
   const batch = await client.prepare(round, { batchBytes: 0 }, 1100 * round.amount);
   return {
@@ -143,6 +170,13 @@ export const tenants: Readonly<Record<TenantName, Tenant>> = {
     rate: 200,
     concurrency: 12,
     prepare: metadata,
+  },
+  'list-offsets': {
+    title: 'ListOffsets requests for many partitions',
+    figure: 'tenant requests/s',
+    rate: 20,
+    concurrency: 4,
+    prepare: endOffsets,
   },
   'short-lived': {
     title: 'short-lived producers',

@@ -249,10 +249,10 @@ export class GroupMember implements AsyncDisposable {
 
   private scheduleHeartbeat(): void {
     const beat: NodeJS.Timeout = setTimeout(async () => {
-      const untilMoreAcknowledged = await this.heartbeat();
+      const shouldContinue = await this.heartbeat();
       // The member may have rejoined or closed during the heartbeat.
       if (this.heartbeatTimer !== beat) return;
-      if (untilMoreAcknowledged) this.scheduleHeartbeat();
+      if (shouldContinue) this.scheduleHeartbeat();
       else this.endAssignment();
     }, this.settings.heartbeatMs);
     this.heartbeatTimer = beat;

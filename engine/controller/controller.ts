@@ -119,14 +119,14 @@ export class Controller {
     });
     const { balanceIntervalMs, uncleanElectionIntervalMs } = settings;
     const maintenance = (intervalMs: number, leaders: LeaderMaintenance): PeriodicTask =>
-      new PeriodicTask(intervalMs, (untilMoreAcknowledged) =>
-        this.#appendChanges((changer) => leaders.run(changer, untilMoreAcknowledged)),
+      new PeriodicTask(intervalMs, (isContinuation) =>
+        this.#appendChanges((changer) => leaders.run(changer, isContinuation)),
       );
     this.#elections = maintenance(Number.POSITIVE_INFINITY, new LeaderMaintenance('leaderless'));
     this.#rebalance = maintenance(balanceIntervalMs, new LeaderMaintenance('preferred'));
     const demotions = new LeaderMaintenance('demotion');
-    this.#demotions = new PeriodicTask(Number.POSITIVE_INFINITY, (untilMoreAcknowledged) =>
-      this.#appendChanges((changer) => demotions.run(changer, untilMoreAcknowledged)),
+    this.#demotions = new PeriodicTask(Number.POSITIVE_INFINITY, (isContinuation) =>
+      this.#appendChanges((changer) => demotions.run(changer, isContinuation)),
     );
     this.#tasks = [
       this.#elections,

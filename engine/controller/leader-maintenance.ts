@@ -29,12 +29,12 @@ export class LeaderMaintenance {
   }
 
   /**
-   * `untilMoreAcknowledged`: continue where the last run ended, instead of at the first partition. Returns whether partitions are
-   * left.
+   * `isContinuation`: start where the last run ended, instead of at the first partition. Returns whether partitions
+   * are left.
    */
-  run(changer: PartitionChanger, untilMoreAcknowledged: boolean): boolean {
+  run(changer: PartitionChanger, isContinuation: boolean): boolean {
     const { image } = changer.context;
-    if (!untilMoreAcknowledged) {
+    if (!isContinuation) {
       this.#topics = Array.from(image.topics(), ([id]) => id);
       this.#nextTopic = 0;
       this.#nextPartition = 0;

@@ -1,14 +1,15 @@
 /** A task that runs periodically while the controller is active, and repeats immediately while it has more work. */
 export class PeriodicTask {
   readonly #intervalMs: number;
-  readonly #run: (untilMoreAcknowledged: boolean) => boolean;
+  readonly #run: (isContinuation: boolean) => boolean;
   #dueMs = Number.POSITIVE_INFINITY;
   #hasMoreWork = false;
 
   /**
-   * An `intervalMs` of Infinity means never. `run` returns whether work remains, and `untilMoreAcknowledged` marks the continuation.
+   * An `intervalMs` of Infinity means never. `run` returns whether work remains; if so, its next call has
+   * `isContinuation` set.
    */
-  constructor(intervalMs: number, run: (untilMoreAcknowledged: boolean) => boolean) {
+  constructor(intervalMs: number, run: (isContinuation: boolean) => boolean) {
     this.#intervalMs = intervalMs;
     this.#run = run;
   }
@@ -35,11 +36,11 @@ export class PeriodicTask {
 
   runIfDue(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
-    const untilMoreAcknowledged = this.#hasMoreWork;
+    const isContinuation = this.#hasMoreWork;
     // Set before it runs: after a failure the task starts again one interval later.
     this.#dueMs = nowMs + this.#intervalMs;
     this.#hasMoreWork = false;
-    this.#hasMoreWork = this.#run(untilMoreAcknowledged);
+    this.#hasMoreWork = this.#run(isContinuation);
     if (this.#hasMoreWork) this.#dueMs = nowMs;
   }
 }

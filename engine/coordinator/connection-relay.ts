@@ -39,9 +39,9 @@ export class ConnectionRelay {
     this.tls = options.tls ?? tlsOffers;
   }
 
-  take(from: number, appendStarted: HandOverReport): void {
+  take(from: number, handOver: HandOverReport): void {
     const { connectionCounts } = this.options;
-    const { offer, address, listener, moved } = appendStarted;
+    const { offer, address, listener, moved } = handOver;
     const fd = this.options.accept(offer);
     if (fd === null) return;
     const tlsOffer = moved !== undefined && usesTls(moved.peer.identity.protocol) ? offer : undefined;
@@ -50,7 +50,7 @@ export class ConnectionRelay {
       closeSync(fd);
       return;
     }
-    const to = appendStarted.to === undefined ? this.leastBusy(from) : this.chooseShard(from, appendStarted.to, moved);
+    const to = handOver.to === undefined ? this.leastBusy(from) : this.chooseShard(from, handOver.to, moved);
     if (to !== from) ConnectionCounts.move(connectionCounts, from, to, address);
     this.inFlight.set(fd, { to, tlsOffer });
     const state = { ...(moved && { moved }), ...(tlsOffer !== undefined && { tlsOffer }) };

@@ -63,8 +63,8 @@ function unitsOf(
     unit.cost += cost;
     return unit;
   };
-  for (const [shard, getShardField] of flows) {
-    for (const { connection, slot, cost } of getShardField) {
+  for (const [shard, shardFlows] of flows) {
+    for (const { connection, slot, cost } of shardFlows) {
       const one = shard === from && connection !== noConnection ? charge(connections, connection, cost) : undefined;
       const other = slot !== noSlot && ownerOf(slot) === from ? charge(slots, slot, cost) : undefined;
       if (one === undefined || other === undefined) continue;

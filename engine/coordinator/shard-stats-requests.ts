@@ -12,13 +12,13 @@ export class ShardStatsRequests {
   }
 
   ask(shards: number): Promise<ShardStats[]> {
-    const getShardField = (shard: number): Promise<ShardStats> =>
+    const requestStats = (shard: number): Promise<ShardStats> =>
       new Promise((resolve) => {
         this.requestNumber += 1;
         this.waiting.set(this.requestNumber, resolve);
         this.send(shard, { kind: 'stats', number: this.requestNumber });
       });
-    return Promise.all(Array.from({ length: shards }, (_, shard) => getShardField(shard)));
+    return Promise.all(Array.from({ length: shards }, (_, shard) => requestStats(shard)));
   }
 
   onResponse(number: number, stats: ShardStats): void {

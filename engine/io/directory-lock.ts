@@ -10,7 +10,7 @@ import { type FileLock, lockFile, lockHolder } from './file-lock.ts';
 export class DirectoryLockError extends Error {
   override readonly name = 'DirectoryLockError';
   readonly directory: string;
-  /** `lockHeldError`: another process, or this one, already holds the lock. `unavailable`: locking could not be attempted. */
+  /** `held`: another process, or this one, already holds the lock. `unavailable`: locking could not be attempted. */
   readonly reason: 'held' | 'unavailable';
 
   constructor(reason: 'held' | 'unavailable', directory: string, detail: string) {

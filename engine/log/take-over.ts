@@ -10,10 +10,9 @@ import { rollSegment, takeSnapshot } from './roll.ts';
  * there as a snapshot, so that it survives a crash. Runs with `writes` and `flushes` held.
  */
 export function takeOver(state: LogState, from: LogState, done: Finished): void {
-  const isRestoredOrMirrored =
-    state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
+  const hasNothingStaged = state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
   assert(
-    isRestoredOrMirrored && state.logEndOffset === from.logEndOffset,
+    hasNothingStaged && state.logEndOffset === from.logEndOffset,
     'a future log must be complete before it takes over',
   );
   state.producers = from.producers;

@@ -1,7 +1,7 @@
 import { cellStart, countedApis, histogramCell, scalarCell } from './cell-layout.ts';
 import type { Sums } from './recent-sums.ts';
 
-/** The keys of the cross-thread sums in `Recent`: the per-API histograms, followed by the global sums. */
+/** The keys of the cross-thread sums in `RecentSums`: the per-API histograms, followed by the global sums. */
 export const sumKey = {
   totalTimes: (apiKey: number): number => apiKey,
   queueTimes: (apiKey: number): number => countedApis + apiKey,

@@ -24,7 +24,7 @@ export interface Status {
 }
 
 /** Whether a described group comes with the description of its topology (KIP-1331). */
-export const descriptionStatus = { notRequested: 0, onStoreFailed: 1, error: 2, available: 3 } as const;
+export const descriptionStatus = { notRequested: 0, notStored: 1, error: 2, available: 3 } as const;
 
 /** The node types in a topology description. */
 export const nodeType = { source: 1, processor: 2, sink: 3 } as const;

@@ -38,7 +38,7 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
     quotas: allQuotas(image.retained),
     cluster: clusterView(image, parts.clusterId, parts.kraftVersion),
   };
-  return rows.map((getShardField) => ({ ...common, ...getShardField }));
+  return rows.map((shardRows) => ({ ...common, ...shardRows }));
 }
 
 /** Builds the deltas that add more partitions after a full delta. */
@@ -57,7 +57,7 @@ export function furtherDeltas(image: CommittedView, rows: readonly ShardRows[], 
     quotas: null,
     cluster: null,
   };
-  return rows.map((getShardField) => ({ ...common, ...getShardField }));
+  return rows.map((shardRows) => ({ ...common, ...shardRows }));
 }
 
 /** Builds each shard's delta for a set of changes. */

@@ -80,7 +80,7 @@ export class RaftDriver implements MetadataLog {
   #isLoaded = false;
   #closed = false;
   #timer: Timer | null = null;
-  #appendStarted: (() => void) | null = null;
+  #onSuccessorElected: (() => void) | null = null;
 
   constructor(storage: RaftStorage, options: RaftDriverOptions) {
     this.#options = options;
@@ -331,7 +331,7 @@ export class RaftDriver implements MetadataLog {
     if (this.#closed || this.#raft.roleName !== 'leader' || !others) return Promise.resolve();
     return new Promise((resolve) => {
       const timer = this.#options.clock.schedule(timeoutMs, resolve);
-      this.#appendStarted = () => {
+      this.#onSuccessorElected = () => {
         timer.cancel();
         resolve();
       };
@@ -420,7 +420,7 @@ export class RaftDriver implements MetadataLog {
       case 'high-watermark':
         return this.#delivery.highWatermark(effect.offset);
       case 'leader':
-        if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#appendStarted?.();
+        if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#onSuccessorElected?.();
         return this.#delivery.leaderChanged(effect.leaderId, effect.epoch);
       case 'became-leader':
         return this.#delivery.becameLeader(effect.epoch);

@@ -51,9 +51,9 @@ export class Link {
   private isOpen = false;
   private isUp = false;
 
-  /** `life` is unique for each start of this end, so that responses to an earlier incarnation are ignored. */
-  constructor(life: string, send: (message: LinkMessage) => void) {
-    this.incarnation = life;
+  /** `incarnation` is unique for each start of this end, so that responses to an earlier incarnation are ignored. */
+  constructor(incarnation: string, send: (message: LinkMessage) => void) {
+    this.incarnation = incarnation;
     this.send = send;
   }
 

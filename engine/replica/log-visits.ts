@@ -71,8 +71,8 @@ function visitOne(
   }
   const leave = (): void => {
     const isKept = found.usage.keptSinceMs !== Number.NEGATIVE_INFINITY;
-    const assertProgress = wasLive || found.usage.isRequested || isKept || !found.hasLog;
-    if (assertProgress || !replicas.dropIdle(found, next)) next();
+    const isUsed = wasLive || found.usage.isRequested || isKept || !found.hasLog;
+    if (isUsed || !replicas.dropIdle(found, next)) next();
   };
   found.whenOpen(() => {
     if (found.isOnline) visit(found, leave);

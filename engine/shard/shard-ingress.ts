@@ -87,9 +87,9 @@ export class ShardIngress implements IngressMemory {
     this.metrics = metrics;
     this.bytes = arena.bytes;
     this.largestChunkBytes = arena.description.largestBytes;
-    const receiveBuffer = arena.alloc(limits.sharedLandingBytes, arenaClass.ingress);
-    assert(receiveBuffer !== -1, 'ingress: no room for the landing place');
-    this.receiveStart = arena.offsetOf(receiveBuffer);
+    const receiveChunk = arena.alloc(limits.sharedLandingBytes, arenaClass.ingress);
+    assert(receiveChunk !== -1, 'ingress: no room for the landing place');
+    this.receiveStart = arena.offsetOf(receiveChunk);
   }
 
   allocate(minBytes: number): number {

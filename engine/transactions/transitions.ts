@@ -121,8 +121,8 @@ export function verifyPartition(
   if (transaction.producerId !== producerId) return errorCode.INVALID_PRODUCER_ID_MAPPING;
   if (transaction.epoch !== epoch) return errorCode.PRODUCER_FENCED;
   if (isEnding(transaction)) return errorCode.CONCURRENT_TRANSACTIONS;
-  const isPartial = transaction.partitions.get(topic)?.has(partition) === true;
-  return isPartial ? errorCode.NONE : errorCode.TRANSACTION_ABORTABLE;
+  const isInTransaction = transaction.partitions.get(topic)?.has(partition) === true;
+  return isInTransaction ? errorCode.NONE : errorCode.TRANSACTION_ABORTABLE;
 }
 
 export interface EndRequest extends ProducerClaim {

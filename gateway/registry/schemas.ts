@@ -34,7 +34,7 @@ class NeedsLongWork extends Error {
 }
 
 /**
- * Parses and compares schemas, including their references. Slow tasks are delegated to `elsewhere`, so these methods
+ * Parses and compares schemas, including their references. Slow tasks are delegated to `offload`, so these methods
  * must be called within `complete`.
  */
 export class Schemas {
@@ -47,9 +47,9 @@ export class Schemas {
   readonly #layouts = new WeakMap<SchemaVersion, Buffer>();
   readonly #normalForms = new WeakMap<SchemaVersion, Buffer>();
 
-  constructor(state: RegistryState, elsewhere: OffloadTask) {
+  constructor(state: RegistryState, offload: OffloadTask) {
     this.#state = state;
-    this.#offload = elsewhere;
+    this.#offload = offload;
   }
 
   /**

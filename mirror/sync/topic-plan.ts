@@ -32,7 +32,7 @@ function wasMirroredFrom({ configs }: TopicWithConfigs, source: TopicWithConfigs
 
 /** `local` is the topic of the same name in this cluster. */
 export function planTopic(mirror: PlanningMirror, source: TopicWithConfigs, local: TopicWithConfigs | null): TopicPlan {
-  const deferLists = (action: 'skip' | 'block' | 'refuse', why: string): TopicPlan => {
+  const omitTopic = (action: 'skip' | 'block' | 'refuse', why: string): TopicPlan => {
     return { action, reason: `Topic ${source.name} is not mirrored, because ${why}.` };
   };
   const owner = local && configValue(local.configs, mirrorNameKey);
@@ -42,31 +42,28 @@ export function planTopic(mirror: PlanningMirror, source: TopicWithConfigs, loca
   if (owner !== null) {
     const copiedId = configValue(local!.configs, sourceTopicIdKey);
     if (copiedId === source.id || isCopyOf(local!, source) || isCopyOf(source, local!))
-      return deferLists('skip', `it belongs to mirror ${owner}`);
-    return deferLists(
-      'refuse',
-      `mirror ${owner} copies another topic of that name. Exclude it from one of the mirrors`,
-    );
+      return omitTopic('skip', `it belongs to mirror ${owner}`);
+    return omitTopic('refuse', `mirror ${owner} copies another topic of that name. Exclude it from one of the mirrors`);
   }
-  if (configValue(source.configs, restoreKey) !== null) return deferLists('block', 'the source is restoring it');
+  if (configValue(source.configs, restoreKey) !== null) return omitTopic('block', 'the source is restoring it');
 
   const sourceOwner = configValue(source.configs, mirrorNameKey);
   if (sourceOwner !== null) {
     const isLoop = mirror.opposingMirrors?.has(sourceOwner) ?? (local !== null && isCopyOf(source, local));
-    if (isLoop) return deferLists('skip', 'the source mirrors it from this cluster');
+    if (isLoop) return omitTopic('skip', 'the source mirrors it from this cluster');
     if (mirror.opposingMirrors === null) {
-      return deferLists('block', "the source mirrors it too, and the mirror's user may not describe from where");
+      return omitTopic('block', "the source mirrors it too, and the mirror's user may not describe from where");
     }
   }
   if (local === null && isStopped)
-    return deferLists('refuse', 'it was deleted here after its cutover. Exclude it, or resume it');
+    return omitTopic('refuse', 'it was deleted here after its cutover. Exclude it, or resume it');
   if (local === null) return { action: 'create' };
 
-  if (configValue(local.configs, restoreKey) !== null) return deferLists('block', 'it is being restored here');
+  if (configValue(local.configs, restoreKey) !== null) return omitTopic('block', 'it is being restored here');
   const mayAdopt = !isStopped && (mirror.isReverse || mirror.resumedTopics?.includes(source.name));
   if (mayAdopt && (isCopyOf(source, local) || wasMirroredFrom(local, source))) {
     if (local.partitionCount <= source.partitionCount) return { action: 'adopt' };
-    return deferLists(
+    return omitTopic(
       'refuse',
       `it has ${local.partitionCount} partitions here, and only ${source.partitionCount} there`,
     );
@@ -76,5 +73,5 @@ export function planTopic(mirror: PlanningMirror, source: TopicWithConfigs, loca
     isCopyOf(source, local) || wasMirroredFrom(local, source)
       ? 'Only a reverse mirror adopts it'
       : 'Delete it, or exclude it from the mirror';
-  return deferLists('refuse', `this cluster has a topic of that name. ${advice}`);
+  return omitTopic('refuse', `this cluster has a topic of that name. ${advice}`);
 }

@@ -38,15 +38,15 @@ class DiskFaultFixture {
   }
 
   static async start(t: TestContext, home: string, program?: string): Promise<DiskFaultFixture> {
-    const [metadata, broken, sound] = ['metadata', 'broken', 'sound'].map((name) => join(home, name));
-    const properties = { 'log.dirs': `${broken},${sound}`, 'metadata.log.dir': metadata!, ...quick };
+    const [metadata, broken, healthy] = ['metadata', 'broken', 'healthy'].map((name) => join(home, name));
+    const properties = { 'log.dirs': `${broken},${healthy}`, 'metadata.log.dir': metadata!, ...quick };
     const node = await startMillrace({ properties, ...(program === undefined ? {} : { program }) }, t);
     const setting = new DiskFaultFixture(node, metadata!, broken!);
     setting.client = await NodeClient.connect(node.port, t);
     await setting.client.createTopic('t', 4);
     for (let partition = 0; partition < 4; partition++) assert.equal(await setting.produce(partition), 0);
     setting.inBroken = partitionsIn(broken!);
-    setting.inHealthy = partitionsIn(sound!);
+    setting.inHealthy = partitionsIn(healthy!);
     assert.deepEqual([setting.inBroken.length, setting.inHealthy.length], [2, 2]);
     return setting;
   }

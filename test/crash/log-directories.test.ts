@@ -72,13 +72,13 @@ for (const [fault, configs] of [
 ] as [Fault, Record<string, string>][]) {
   test(`a directory whose ${fault} fails goes offline alone, and comes back with a restart`, async (t) => {
     const directories = directoriesFor(t, 2);
-    const [, broken, sound] = directories;
+    const [, broken, healthy] = directories;
     const node = await start(t, directories, { program: faultyNode });
     const client = await NodeClient.connect(node.port, t);
     await client.createTopic('t', 4, { configs: configs });
     assert.deepEqual(await produceToAll(client, 't', 4), [0, 0, 0, 0]);
     const inBroken = logsIn(broken!, 't');
-    const inHealthy = logsIn(sound!, 't');
+    const inHealthy = logsIn(healthy!, 't');
     assert.equal(inBroken.length, 2);
     setFault(broken!, fault, true);
     const { errorCode: refused } = await client.produce('t', inBroken[0]!);
@@ -93,16 +93,16 @@ for (const [fault, configs] of [
     const described = await client.logDirs();
     const codes = new Map(described.map(({ logDir, errorCode: code }) => [logDir, code]));
     assert.equal(codes.get(broken!), errorCode.KAFKA_STORAGE_ERROR);
-    assert.equal(codes.get(sound!), 0);
+    assert.equal(codes.get(healthy!), 0);
     const said = () => node.lines.filter((line) => line.includes('log directory is offline'));
     await eventually(() => said().length > 0, 'the line has come');
     assert.equal(said().length, 1);
     // New logs go to the remaining directory.
     await client.createTopic('later', 2);
     assert.deepEqual(await produceToAll(client, 'later', 2), [0, 0]);
-    assert.equal(logsIn(sound!, 'later').length, 2);
+    assert.equal(logsIn(healthy!, 'later').length, 2);
     await node.stop();
-    assert.equal(existsSync(join(sound!, '.kafka_cleanshutdown')), true);
+    assert.equal(existsSync(join(healthy!, '.kafka_cleanshutdown')), true);
     assert.equal(existsSync(join(broken!, '.kafka_cleanshutdown')), false);
     await node.restart();
     const again = await NodeClient.connect(node.port, t);
@@ -132,13 +132,13 @@ test('a full directory rejects writes, loses no acknowledged record, and recover
 });
 
 async function fillUp(t: TestContext, directories: readonly string[], isMounted: boolean): Promise<void> {
-  const [, full, sound] = directories;
+  const [, full, healthy] = directories;
   const node = await start(t, directories, isMounted ? {} : { program: faultyNode });
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
   assert.deepEqual(await produceToAll(client, 't', 2), [0, 0]);
   const [inFull] = logsIn(full!, 't');
-  const [inHealthy] = logsIn(sound!, 't');
+  const [inHealthy] = logsIn(healthy!, 't');
   let acknowledged = 1;
   for (;;) {
     const response = await client.produce('t', inFull!, { valueBytes: 50_000 });
@@ -204,7 +204,7 @@ test('an unmounted disk is not treated as a new directory, and the node starts o
 
 test('a directory that cannot be read at start is offline; its logs are not recreated elsewhere', async (t) => {
   const directories = directoriesFor(t, 2);
-  const [, gone, sound] = directories;
+  const [, gone, healthy] = directories;
   const node = await start(t, directories);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 2);
@@ -220,7 +220,7 @@ test('a directory that cannot be read at start is offline; its logs are not recr
   assert.equal(codes[1 - inGone!], 0);
   await without.createTopic('later', 2);
   assert.deepEqual(await produceToAll(without, 'later', 2), [0, 0]);
-  assert.deepEqual(logsIn(sound!, 'later'), [0, 1]);
+  assert.deepEqual(logsIn(healthy!, 'later'), [0, 1]);
   await node.stop();
   await runCommand('rm', [gone!]);
   await runCommand('mv', [`${gone!}.aside`, gone!]);

@@ -76,7 +76,7 @@ function section(
     .map(({ key, authorize }) => {
       const api = apiRow(key)!;
       const [from, to] = [api[lowest], api[highest]];
-      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${capacityFor(authorize)} |`;
+      return `| ${key} | ${api.name} | ${from === to ? from : `${from} to ${to}`} | ${permissionsText(authorize)} |`;
     });
   return [`## ${title}`, '', '| key | API | versions | needs |', '| ---: | --- | --- | --- |', ...rows, ''];
 }
@@ -84,7 +84,7 @@ function section(
 function privateApisSection(): string[] {
   const rows = privateApis.map(
     ({ name, carrierKey, authorize, about }) =>
-      `| ${name} | ${apiRow(carrierKey)!.name} | ${capacityFor(authorize)} | ${about} |`,
+      `| ${name} | ${apiRow(carrierKey)!.name} | ${permissionsText(authorize)} | ${about} |`,
   );
   return [
     "## Millrace's private APIs",
@@ -110,7 +110,7 @@ function extensionsSection(table: readonly Row[]): string[] {
             ? table.find((each) => each.key === key)
             : privateApis.find((each) => each.name === privateApi && each.carrierKey === key);
         if (row === undefined) throw new Error(`${name}: no table has the API of the extension ${field.name}`);
-        const needs = kind === 'request' ? capacityFor(row.authorize) : '';
+        const needs = kind === 'request' ? permissionsText(row.authorize) : '';
         const api = privateApi ?? apiRow(key!)!.name;
         return `| ${name} | \`${field.name}\` | 0x${tag.toString(16)} | ${api} | ${needs} | ${about} |`;
       }),
@@ -128,7 +128,7 @@ function extensionsSection(table: readonly Row[]): string[] {
   ];
 }
 
-function capacityFor(authorize: Row['authorize']): string {
+function permissionsText(authorize: Row['authorize']): string {
   if (authorize === 'atController') return 'checked by the controller';
   if (authorize.needs.length === 0) return 'nothing';
   return authorize.needs

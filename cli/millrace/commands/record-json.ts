@@ -60,7 +60,7 @@ function readRecord(line: string): Omit<ProducerRecord, 'topic'> {
   const fields = objectOf(JSON.parse(line), 'the line', recordFields);
   const { partition, time, headers = [] } = fields;
   if (!Array.isArray(headers)) throw new FieldError('"headers" is not a list');
-  if (partition !== undefined && !matchesPartition(partition))
+  if (partition !== undefined && !isPartitionIndex(partition))
     throw new FieldError('"partition" is not a partition number');
   return {
     key: fields.key === undefined && fields.keyBase64 === undefined ? null : bytesOf(fields, 'key'),
@@ -79,7 +79,7 @@ function objectOf(json: unknown, what: string, known: readonly string[]): Fields
   throw new FieldError(`${what} has an unknown field "${unknown}"${didYouMean(unknown, known)}`);
 }
 
-const matchesPartition = (value: unknown): value is number =>
+const isPartitionIndex = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 0x7fff_ffff;
 
 function headerOf(fields: Fields): NonNullable<ProducerRecord['headers']>[number] {

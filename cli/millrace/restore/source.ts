@@ -135,9 +135,9 @@ export class BackedUpPartition {
         const { bytes, at, isOld } = header.open(run, walk.at, 0);
         gaps.take(bytes, at, isOld);
         const facts = batchInfoOf(bytes, at);
-        const untilMoreAcknowledged = finder.take(facts);
+        const needsMore = finder.take(facts);
         if (!finder.isPastRestoreTime && facts.kind === 'plain') oldestMs = Math.min(oldestMs, facts.timeMs);
-        if (!untilMoreAcknowledged) return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
+        if (!needsMore) return { finder, firstGapOffset: gaps.firstOffset, oldestMs };
       }
     }
     gaps.reach(endOffset);

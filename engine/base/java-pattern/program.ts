@@ -76,8 +76,8 @@ class Writer {
 
   /** A backreference to a nonexistent group never matches. */
   private backreference({ group, isSame }: Extract<PatternNode, { kind: 'again' }>): void {
-    const matchesGroup = group <= this.groupCount;
-    this.steps.push(matchesGroup ? { op: 'again', group, isSame } : { op: 'edge', edge: () => false });
+    const groupExists = group <= this.groupCount;
+    this.steps.push(groupExists ? { op: 'again', group, isSame } : { op: 'edge', edge: () => false });
   }
 
   private alternation(ways: readonly PatternNode[]): void {

@@ -11,9 +11,9 @@ export class ControllerContact {
   #failingSinceMs: number | null = null;
   #isLost = false;
 
-  /** Failures that last less than `limitMs` are attributed to an election. */
-  constructor(limitMs: number, logger: Logger) {
-    this.#timeoutMs = limitMs;
+  /** Failures that last less than `timeoutMs` are attributed to an election. */
+  constructor(timeoutMs: number, logger: Logger) {
+    this.#timeoutMs = timeoutMs;
     this.#logger = logger;
   }
 

@@ -37,7 +37,7 @@ export function describeStreamsGroups(context: GroupContext, call: StreamsDescri
 }
 
 function descriptionOf({ description }: Topology): Init<DescribedGroup> {
-  if (description === null) return { topologyDescriptionStatus: descriptionStatus.onStoreFailed };
+  if (description === null) return { topologyDescriptionStatus: descriptionStatus.notStored };
   return { topologyDescriptionStatus: descriptionStatus.available, topologyDescription: readDescription(description) };
 }
 

@@ -227,9 +227,9 @@ function begin(
 /** Without native sockets, Node's streams are used. */
 function beginStream(transport: SocketTransport, socket: Socket, events: TransportEvents): void {
   transport.setEvents(events);
-  const receiveBuffer = rewrap(socket, () => transport.onread());
-  if (receiveBuffer === null) transport.attach(socket, false);
-  else transport.attach(receiveBuffer, true);
+  const rewrapped = rewrap(socket, () => transport.onread());
+  if (rewrapped === null) transport.attach(socket, false);
+  else transport.attach(rewrapped, true);
 }
 
 /**

@@ -280,8 +280,8 @@ export class PartitionMaintenance {
     const closed = countdown(1, () => this.clock.schedule(0, () => this.slices.run(this.closeIdle(now))));
     for (const partition of this.replicas.live()) {
       yield;
-      const assertProgress = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
-      if (assertProgress || !partition.isIdle || !partition.isOnline) continue;
+      const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
+      if (isUsed || !partition.isIdle || !partition.isOnline) continue;
       const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.sleepState.wasNeeded;
       closed.add();
       if (!this.replicas.dropIdle(partition, closed)) {

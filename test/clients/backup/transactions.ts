@@ -14,7 +14,7 @@ async function transact(
   client: Client,
   topic: string,
   id: string,
-  untilMoreAcknowledged: (count: number) => boolean,
+  shouldContinue: (count: number) => boolean,
 ): Promise<void> {
   const to = { coordinatorOf: { transaction: id }, isRepeatable: true, newestVersion: 3 };
   const { producerId, producerEpoch } = await eventually(async () => {
@@ -26,7 +26,7 @@ async function transact(
     return response.errorCode === 0 && response;
   });
   const own = { transactionalId: id, producerId, producerEpoch };
-  for (let number = 0; untilMoreAcknowledged(number); number++) {
+  for (let number = 0; shouldContinue(number); number++) {
     await eventually(
       async () => (await client.call(apiKey.AddOffsetsToTxn, { ...own, groupId: id }, to)).errorCode === 0,
     );

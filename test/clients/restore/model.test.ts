@@ -13,10 +13,10 @@ test('every restore matches the model at its point in time, or reports the diffe
   await using run = await ModelRun.start();
   const firstSeed = Number(MILLRACE_SEED);
   const untilMs = performance.now() + 60_000 * Number(MILLRACE_MINUTES);
-  const untilMoreAcknowledged = (count: number) =>
+  const shouldContinue = (count: number) =>
     MILLRACE_MINUTES ? performance.now() < untilMs : count < Number(MILLRACE_SEEDS);
   let count = 0;
-  while (untilMoreAcknowledged(count)) await run.seed(firstSeed + count++);
+  while (shouldContinue(count)) await run.seed(firstSeed + count++);
   t.diagnostic(`seeds ${firstSeed} to ${firstSeed + count - 1}: ${JSON.stringify(run.counts)}`);
   assert.ok(run.counts.flagged! < run.counts.restores!, 'no restore went without the flag');
 });

@@ -174,10 +174,10 @@ function checkAtomic(attempt: Attempt, view: View): void {
 }
 
 /** Two readers must see the same records, as far as both have read. */
-function checkSame(all: View, other: View, isPartial: (partition: number, offset: number) => boolean): void {
+function checkSame(all: View, other: View, isIncluded: (partition: number, offset: number) => boolean): void {
   for (const [partition, values] of all.entries()) {
     for (const [offset, value] of values) {
-      if (!isPartial(partition, offset) || other[partition]!.get(offset) === value) continue;
+      if (!isIncluded(partition, offset) || other[partition]!.get(offset) === value) continue;
       throw new InvariantViolated('unseen record', `a reader passed ${value} at ${offset} of ${partition}`);
     }
     for (const [offset, value] of other[partition]!) {

@@ -142,12 +142,12 @@ export class DelayedRecords {
     if (before !== undefined && before.offset !== offset) {
       throw new InvariantViolated('no delayed record comes twice', `${value} is at ${before.offset} and ${offset}`);
     }
-    const isRestoredOrMirrored = sentOffsetOf(record) !== offset;
-    const cameMs = isRestoredOrMirrored ? Math.min(scheduler.nowMs, timestampMs - wallStartMs) : scheduler.nowMs;
+    const isCopy = sentOffsetOf(record) !== offset;
+    const cameMs = isCopy ? Math.min(scheduler.nowMs, timestampMs - wallStartMs) : scheduler.nowMs;
     if (this.hasAccurateClocks && cameMs < sent.dueMs) {
       throw new InvariantViolated('no delayed record comes early', `${value} at ${cameMs}, due at ${sent.dueMs}`);
     }
-    if (isRestoredOrMirrored && before === undefined) {
+    if (isCopy && before === undefined) {
       coverage.count('a delayed record is delivered');
       if (sent.leader >= 0 && sent.leader !== leader) coverage.count('a delayed record is delivered by another leader');
     }

@@ -68,13 +68,13 @@ export class MemoryMetadataTopic implements MetadataTopic {
 }
 
 /** The two ends of a link. Messages are copied, and arrive when the clock next moves. */
-export function linkedPair(clock: Clock): { getShardField: Link; ofTier: Link } {
+export function linkedPair(clock: Clock): { shardLink: Link; tierLink: Link } {
   const end = (other: () => Link): Link =>
     new Link('one life', (message) => {
       const copy = structuredClone(message);
       clock.schedule(0, () => other().receive(copy));
     });
-  const getShardField: Link = end(() => ofTier);
-  const ofTier: Link = end(() => getShardField);
-  return { getShardField, ofTier };
+  const shardLink: Link = end(() => tierLink);
+  const tierLink: Link = end(() => shardLink);
+  return { shardLink, tierLink };
 }

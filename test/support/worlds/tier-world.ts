@@ -161,9 +161,9 @@ export class TierWorld {
           return (...all: unknown[]) => step().then(() => member.apply(target, all).finally(step));
         },
       });
-    const { getShardField, ofTier } = linkedPair(clock);
-    this.serve(getShardField);
-    this.tier = new Tier(config, [ofTier], {
+    const { shardLink, tierLink } = linkedPair(clock);
+    this.serve(shardLink);
+    this.tier = new Tier(config, [tierLink], {
       clock,
       checksum,
       compression,
@@ -173,7 +173,7 @@ export class TierWorld {
       topic: mortal(this.topic, ['append', 'deleteBefore']),
       readSegment: ({ path, sizeBytes }) => readRecords(Number(path), sizeBytes, this.corrupt.has(Number(path))),
     });
-    getShardField.open();
+    shardLink.open();
     this.tier.start();
   }
 

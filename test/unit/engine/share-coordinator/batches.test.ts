@@ -13,11 +13,11 @@ function naiveCombine(batches: readonly StateBatch[], startOffset: number): Stat
       .sort((a, b) => b.deliveryCount - a.deliveryCount || b.deliveryState - a.deliveryState);
     if (best === undefined) continue;
     const last = all.at(-1);
-    const untilMoreAcknowledged =
+    const extendsLast =
       last?.lastOffset === offset - 1 &&
       last.deliveryCount === best.deliveryCount &&
       last.deliveryState === best.deliveryState;
-    all.push({ ...best, firstOffset: untilMoreAcknowledged ? all.pop()!.firstOffset : offset, lastOffset: offset });
+    all.push({ ...best, firstOffset: extendsLast ? all.pop()!.firstOffset : offset, lastOffset: offset });
   }
   return all;
 }

@@ -152,7 +152,7 @@ test('only one member at a time is asked for the topology description, which sur
   };
   assert.equal(send('source', 9), errorCode.INVALID_REQUEST);
   assert.equal(send('x'.repeat(30_000), nodeType.source, 20), errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED);
-  assert.equal(world.describe().topologyDescriptionStatus, descriptionStatus.onStoreFailed);
+  assert.equal(world.describe().topologyDescriptionStatus, descriptionStatus.notStored);
   assert.equal(send('source'), undefined);
   world.restart(true);
   assert.equal(world.describe().topologyDescription?.subtopologies?.[0]?.nodes?.[0]?.name, 'source');

@@ -60,13 +60,13 @@ export class TierFixture {
       catchUp: async () => {},
       provenLogStart: (_: unknown, offset: number) => Math.max(offset, this.deletedBelow),
     };
-    const { getShardField, ofTier } = linkedPair(clock);
+    const { shardLink, tierLink } = linkedPair(clock);
     const settings = () => values;
     new TierReads({ store, clock, settings, health, counts: new TierCounts(), checksum, compression, metadata }).serve(
-      ofTier,
+      tierLink,
     );
-    this.reads = new ShardReads(getShardField, clock, settings);
-    for (const link of [getShardField, ofTier]) link.open();
+    this.reads = new ShardReads(shardLink, clock, settings);
+    for (const link of [shardLink, tierLink]) link.open();
     clock.advance(1);
   }
 

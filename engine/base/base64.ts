@@ -1,5 +1,5 @@
-const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-const values = new Map(Array.from(letters, (letter, value) => [letter, value]));
+const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
+const values = new Map(Array.from(alphabet, (letter, value) => [letter, value]));
 
 /** Base64 with padding (RFC 4648, section 4). */
 export function toBase64(bytes: Uint8Array): string {
@@ -7,9 +7,9 @@ export function toBase64(bytes: Uint8Array): string {
   for (let at = 0; at < bytes.length; at += 3) {
     const three = (bytes[at]! << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
     const left = bytes.length - at;
-    text += letters[three >>> 18]! + letters[(three >>> 12) & 63]!;
-    text += left > 1 ? letters[(three >>> 6) & 63]! : '=';
-    text += left > 2 ? letters[three & 63]! : '=';
+    text += alphabet[three >>> 18]! + alphabet[(three >>> 12) & 63]!;
+    text += left > 1 ? alphabet[(three >>> 6) & 63]! : '=';
+    text += left > 2 ? alphabet[three & 63]! : '=';
   }
   return text;
 }

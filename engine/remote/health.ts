@@ -54,7 +54,7 @@ export class TierHealth {
     this.logged.set(work, { atMs, unloggedCount: 0, isOpen: true });
   }
 
-  worked(work: TierWork, subject = ''): void {
+  succeeded(work: TierWork, subject = ''): void {
     const failures = this.failures.get(work);
     const logged = this.logged.get(work);
     if (failures?.delete(subject) !== true || failures.size > 0 || logged?.isOpen !== true) return;
@@ -67,7 +67,7 @@ export class TierHealth {
     for (const failures of this.failures.values()) failures.delete(subject);
   }
 
-  /** For each kind of work the latest cause, and the time of the first failure. */
+  /** Returns the latest cause and the time of the first failure for each kind of work. */
   problems(): TierProblem[] {
     const oldestMs = this.clock.wallMs() - forgetAfterMs;
     return [...this.failures].flatMap(([work, failures]) => {

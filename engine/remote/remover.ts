@@ -54,7 +54,7 @@ export class Remover {
         );
       }
       if (failures.length > 0) throw failures[0];
-      health.worked('delete', name);
+      health.succeeded('delete', name);
       return segments.length > segmentsAtOnce;
     } catch (error) {
       health.failed('delete', error, name);

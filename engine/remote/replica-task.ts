@@ -93,7 +93,7 @@ export class ReplicaTask {
     const isCopying = backlog.segmentCount > 0 && !view.rules.isCopyDisabled;
     if (!isCopying) {
       this.attempt.current = null;
-      health.worked('copy', nameOf(this.partition));
+      health.succeeded('copy', nameOf(this.partition));
     }
     let deletable = this.deletable(view, missing);
     // A broker whose catalog lags may not have read the `copyFinished` event yet.
@@ -129,7 +129,7 @@ export class ReplicaTask {
     const name = nameOf(this.partition);
     const missing = missingRanges(metadata.partition(this.partition), view, view.logStartOffset);
     if (missing.length > 0) health.failed('read', new UnlistedSegments(name, missing[0]), name);
-    else health.worked('read', name);
+    else health.succeeded('read', name);
     return missing;
   }
 

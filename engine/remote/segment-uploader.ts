@@ -59,7 +59,7 @@ export class SegmentUploader {
         // The log may have grown since it was looked at; the next round knows the epochs of the new records.
         const isDue = sealed !== null && sealed.nextOffset <= view.logEndOffset;
         if (isDue) await this.upload(link, view, sealed, attempt);
-        health.worked('copy', nameOf(view.term));
+        health.succeeded('copy', nameOf(view.term));
         return isDue;
       } catch (error) {
         if (error instanceof UploadSuperseded) return false;

@@ -149,7 +149,7 @@ export class TierMetadata {
         this.applyRecords([]);
         this.applyRecords(await topic.read(this.positions));
         failureCount = 0;
-        health.worked('metadata');
+        health.succeeded('metadata');
       } catch (error) {
         if (this.isClosed) return;
         isChecked = false;

@@ -197,7 +197,7 @@ export class Tier {
     const { health, logger } = this.parts;
     try {
       await task();
-      health.worked('metadata', subject);
+      health.succeeded('metadata', subject);
     } catch (error) {
       if (error instanceof LinkError || this.isClosed)
         logger.debug({ err: error }, 'a tiered storage task was postponed');

@@ -11,11 +11,11 @@ export interface Run {
   readonly isUncounted: boolean;
 }
 
-const wrongState = (errorMessage: string): ShareOutcome => ({
+const invalidState = (errorMessage: string): ShareOutcome => ({
   errorCode: errorCode.INVALID_RECORD_STATE,
   errorMessage,
 });
-const notAcquired = wrongState('The offset cannot be acknowledged. The offset is not acquired.');
+const notAcquired = invalidState('The offset cannot be acknowledged. The offset is not acquired.');
 
 /**
  * Validates the acknowledgement batches of a member without changing anything. Returns the runs to apply, or the error
@@ -32,7 +32,7 @@ export function checkAcknowledgements(
   for (const batch of batches) {
     if (batch.lastOffset < spans.start) continue;
     if (spans.list.length === 0) {
-      return wrongState('Batch record not found. The request batch offsets are not found in the cache.');
+      return invalidState('Batch record not found. The request batch offsets are not found in the cache.');
     }
     if (batch.lastOffset >= spans.end) {
       const which = batch.firstOffset >= spans.end ? 'first' : 'last';
@@ -47,7 +47,7 @@ export function checkAcknowledgements(
     addRuns(runs, batch, first);
   }
   const isRefused = !mayRenew && runs.some(({ type }) => type === acknowledgeType.renew);
-  return isRefused ? wrongState('Renewing acquisition locks is not enabled for the group.') : runs;
+  return isRefused ? invalidState('Renewing acquisition locks is not enabled for the group.') : runs;
 }
 
 function checkLocks(spans: Spans, memberId: string, first: number, last: number): ShareOutcome | null {
@@ -55,7 +55,7 @@ function checkLocks(spans: Spans, memberId: string, first: number, last: number)
   for (let index = spans.indexOf(first); index < list.length && list[index]!.first <= last; index++) {
     const span = list[index]!;
     if (span.state !== recordState.acquired) return notAcquired;
-    if (span.memberId !== memberId) return wrongState('Member is not the owner of offset');
+    if (span.memberId !== memberId) return invalidState('Member is not the owner of offset');
   }
   return null;
 }

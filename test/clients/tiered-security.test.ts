@@ -11,14 +11,14 @@ import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 
 const certificates = new TestCertificates();
-const ofClient = 'rlmm.config.remote.log.metadata.common.client.';
+const clientPrefix = 'rlmm.config.remote.log.metadata.common.client.';
 
 const withCertificate = { 'inter.broker.listener.name': 'CLOSED' };
 const withPassword = {
   'inter.broker.listener.name': 'PLAINTEXT',
   'remote.log.metadata.manager.listener.name': 'login',
-  [`${ofClient}sasl.mechanism`]: 'PLAIN',
-  [`${ofClient}sasl.jaas.config`]: jaas('PLAIN', { username: 'tier', password: 'tier-secret' }),
+  [`${clientPrefix}sasl.mechanism`]: 'PLAIN',
+  [`${clientPrefix}sasl.jaas.config`]: jaas('PLAIN', { username: 'tier', password: 'tier-secret' }),
 };
 
 for (const keys of byLength([withPassword], [withPassword, withCertificate])) {

@@ -21,12 +21,12 @@ const advice: Readonly<Record<KerberosCause, string>> = {
 };
 
 /** Apache Kafka does not tell clients why it rejects a ticket. */
-const withoutCause = /invalid credentials with SASL mechanism GSSAPI/;
+const genericRejection = /invalid credentials with SASL mechanism GSSAPI/;
 
 /** Advice for a Kerberos failure, or undefined for other errors. */
 export function kerberosAdvice(error: string): string | undefined {
   const cause = (Object.keys(advice) as KerberosCause[]).find((each) => error.includes(kerberosCauses[each]));
   if (cause !== undefined) return advice[cause];
-  if (!withoutCause.test(error)) return undefined;
+  if (!genericRejection.test(error)) return undefined;
   return "The KDC has issued a ticket, but the broker rejects it, and its log says why. The usual causes are a principal that no rule of `sasl.kerberos.principal.to.local.rules` maps, clock skew, a stale keytab on the broker, and another service principal in the broker's JAAS entry.";
 }

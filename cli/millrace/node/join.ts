@@ -71,7 +71,7 @@ function advertisedHost({ advertisedBrokerListeners, advertisedControllerListene
   return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
 }
 
-/** @param fill null leaves the partitions where they are. */
+/** Adds a node and moves partitions onto it. If `fill` is null, no partitions are moved. */
 export async function addNode(work: NodeOperation, fileOrId: string | number, fill: RunSettings | null): Promise<void> {
   const { id, isBroker } =
     typeof fileOrId === 'string' ? await addFromFile(work, fileOrId) : { id: fileOrId, isBroker: true };

@@ -36,7 +36,7 @@ export interface ChannelRequest {
   encode(version: number): Uint8Array;
   /** Asks the controller of this process. Null: it could not read the request. */
   askOwn(respond: (version: number, body: Uint8Array | null) => void): void;
-  /** Whether a response says that its sender is not the active controller. `isOwn`: the response came from `#sendLocally`. */
+  /** Whether a response says that its sender is not the active controller. `isOwn`: it came from `#sendLocally`. */
   isMisdirected(version: number, body: Uint8Array, isOwn: boolean): boolean;
   done(outcome: ChannelOutcome): void;
 }

@@ -10,7 +10,7 @@ interface Entry {
 
 /**
  * Reference-counted lists in shared bytes, each stored once. Most partitions share a few replica lists, and an ISR
- * usually equals its replica list. A list must not change after `take`. The image interns most lists too, so they are
+ * usually equals its replica list. A list must not change after `acquire`. The image interns most lists too, so they are
  * found quickly by identity.
  */
 export class InternedLists<T extends number | string> {
@@ -30,7 +30,7 @@ export class InternedLists<T extends number | string> {
   }
 
   /** Returns the list's ref and adds `rows` references to it, unless those rows already hold it as `held`. */
-  take(list: readonly T[], rows = 1, held: number = noBytes): number {
+  acquire(list: readonly T[], rows = 1, held: number = noBytes): number {
     if (list.length === 0) return noBytes;
     let entry = this.known.get(list);
     if (entry === undefined || entry.count === 0) {
@@ -50,10 +50,10 @@ export class InternedLists<T extends number | string> {
   }
 
   /** Releases one row's reference to the list, as of the image at `offset`. */
-  give(ref: number, offset: number): void {
+  release(ref: number, offset: number): void {
     if (ref === noBytes) return;
     const entry = this.byRef.get(ref);
-    assert(entry !== undefined, 'interned lists: given back more often than taken');
+    assert(entry !== undefined, 'interned lists: released more often than acquired');
     entry.count -= 1;
     if (entry.count > 0) return;
     this.byText.delete(entry.text);

@@ -147,21 +147,25 @@ export class PartitionTableWriter extends PartitionTable {
     words[partitionColumn.leaderEpoch] = state.leaderEpoch;
     words[partitionColumn.partitionEpoch] = state.partitionEpoch;
     words[partitionColumn.leaderRecoveryState] = state.leaderRecoveryState;
-    words[partitionColumn.replicas] = this.lists.take(state.replicas, rows, held[partitionColumn.replicas]);
-    words[partitionColumn.isr] = this.lists.take(state.isr, rows, held[partitionColumn.isr]);
-    words[partitionColumn.elr] = this.lists.take(state.elr, rows, held[partitionColumn.elr]);
-    words[partitionColumn.lastKnownElr] = this.lists.take(state.lastKnownElr, rows, held[partitionColumn.lastKnownElr]);
-    words[partitionColumn.removingReplicas] = this.lists.take(
+    words[partitionColumn.replicas] = this.lists.acquire(state.replicas, rows, held[partitionColumn.replicas]);
+    words[partitionColumn.isr] = this.lists.acquire(state.isr, rows, held[partitionColumn.isr]);
+    words[partitionColumn.elr] = this.lists.acquire(state.elr, rows, held[partitionColumn.elr]);
+    words[partitionColumn.lastKnownElr] = this.lists.acquire(
+      state.lastKnownElr,
+      rows,
+      held[partitionColumn.lastKnownElr],
+    );
+    words[partitionColumn.removingReplicas] = this.lists.acquire(
       state.removingReplicas,
       rows,
       held[partitionColumn.removingReplicas],
     );
-    words[partitionColumn.addingReplicas] = this.lists.take(
+    words[partitionColumn.addingReplicas] = this.lists.acquire(
       state.addingReplicas,
       rows,
       held[partitionColumn.addingReplicas],
     );
-    words[partitionColumn.directories] = this.directoryLists.take(
+    words[partitionColumn.directories] = this.directoryLists.acquire(
       state.directories,
       rows,
       held[partitionColumn.directories],
@@ -178,9 +182,9 @@ export class PartitionTableWriter extends PartitionTable {
   /** Releases the row's previous lists, except those still in `kept`. */
   private dropLists(offset: number, kept: Int32Array): void {
     const { before } = this;
-    for (const column of listColumns) if (before[column] !== kept[column]) this.lists.give(before[column], offset);
+    for (const column of listColumns) if (before[column] !== kept[column]) this.lists.release(before[column], offset);
     const { directories } = partitionColumn;
-    if (before[directories] !== kept[directories]) this.directoryLists.give(before[directories], offset);
+    if (before[directories] !== kept[directories]) this.directoryLists.release(before[directories], offset);
   }
 }
 

@@ -118,7 +118,7 @@ export class TierReads {
       try {
         const page = await readPage(this.reader, catalog, first, { ...request, log });
         counts.add(log.topic, 'fetchBytes', page.bytes.length);
-        health.worked('read');
+        health.succeeded('read');
         return page;
       } catch (error) {
         // The segment may have been deleted during the read: by retention, or because another one has its records.

@@ -187,7 +187,7 @@ describe('a controller with very many partitions', () => {
     }
   });
 
-  it('fences brokers that it allowed to shut down if it keeps running', () => {
+  it('fences stopped brokers if the controller outlives their controlled shutdown', () => {
     const cluster = largeCluster([11, 12]);
     for (const topic of ['g', 'h', 'i', 'j', 'k', 'l']) {
       assert.equal(cluster.createTopic(topic, new Array(partitionsEach).fill([11, 12])), 0);

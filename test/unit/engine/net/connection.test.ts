@@ -25,7 +25,7 @@ test('frames are reassembled when split at any byte', async () => {
   }
 });
 
-test('frames of any sizes in reads of any sizes arrive whole, in order, and leave nothing behind', async () => {
+test('frames arrive intact and in order for any frame and read sizes, without leaking memory', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 600_000 })), { maxLength: 12 }),
@@ -84,7 +84,7 @@ test('frames near the largest chunk size arrive, for any read size and preceding
         ]);
         for (let at = 0; at < stream.length; at += readBytes) {
           fixture.transport.deliver(stream.subarray(at, at + readBytes));
-          // There is memory for all of it, so nothing would ever resume a paused read.
+          // Memory is not short here, so reading must not pause: nothing would resume it.
           assert.ok(!fixture.transport.isPaused, `a frame of ${quarters} MiB, reads of ${readBytes}`);
           await fixture.turn();
         }
@@ -114,7 +114,7 @@ test('when the budget is used up, backpressure pauses reading until there is roo
   assert.deepEqual(bodies(fixture), [[7, 9 * mib]]);
 });
 
-test('a claimed size allocates nothing, and one that is out of bounds closes the connection', async () => {
+test('a size prefix alone allocates nothing, and an invalid one closes the connection', async () => {
   const claims: [number, RegExp | undefined][] = [
     [0x7fffffff, /invalid receive \(size = 2147483647/],
     [-1, /invalid receive \(size = -1/],
@@ -161,7 +161,7 @@ test('a frame that arrives byte by byte uses little memory until it is complete'
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('the token for memory held by an idle or stalled peer is stable until the peer makes progress', async () => {
+test('heldForPeer changes only when the peer completes a request', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   const { connection, transport } = fixture;
   assert.equal(connection.heldForPeer, undefined);
@@ -181,7 +181,7 @@ test('the token for memory held by an idle or stalled peer is stable until the p
   assert.equal(connection.heldForPeer, undefined);
 });
 
-test('a request that may not start pauses the reading, and nothing is lost', async () => {
+test('a blocked request pauses reading without losing data', async () => {
   let may = false;
   const fixture = new ConnectionFixture({ mayStart: () => may, echoes: true });
   const sent = 400;
@@ -209,7 +209,7 @@ test('a retried request that still may not start does not schedule another turn'
   assert.equal(fixture.turnsRequested, 1, 'its memory is free now');
 });
 
-test('complete frames that wait are started after their sender has disconnected, and then the connection closes', async () => {
+test('queued complete frames still run after the peer disconnects, and then the connection closes', async () => {
   let may = false;
   const fixture = new ConnectionFixture({ mayStart: () => may });
   const last = requestFrame(3, 100);

@@ -6,7 +6,7 @@ import { WaitingAppends } from '#engine/replica/waiting-appends.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-test('each append has its own time-out, whatever the time-outs of earlier ones', () => {
+test('each append times out independently of earlier ones', () => {
   const clock = new SteppedClock();
   const waiting = new WaitingAppends(clock);
   const ends: [number, number, number][] = [];

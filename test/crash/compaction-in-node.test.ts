@@ -69,7 +69,7 @@ function cleanedOffset(node: Millrace, topic: string): number {
   return found;
 }
 
-test('a compacted topic is cleaned while it is written and read, and its checkpoint outlives the process', async (t) => {
+test('a topic is compacted during produces and fetches, and its checkpoint survives a restart', async (t) => {
   const node = await startMillrace({ properties: quickCleaner }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('compacted', 1, { configs: compacted });

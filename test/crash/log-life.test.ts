@@ -104,7 +104,7 @@ test('a topic can be deleted and immediately recreated many times, and its files
   await eventually(() => !names(node).some((name) => name.includes('phoenix')), 'and removed by the next process');
 });
 
-test('a kill between deletion and renaming does not hand the old records to the new topic', async (t) => {
+test('a recreated topic has no old records after a kill between deletion and directory rename', async (t) => {
   const node = await startMillrace({}, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('name');

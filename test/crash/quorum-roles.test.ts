@@ -101,7 +101,7 @@ test('a node that is stopped while waiting for a quorum keeps its clean shutdown
   assert.ok(existsSync(marker));
 });
 
-test('under nohup a closed terminal does not end a node that still waits for its quorum', async (t) => {
+test('under nohup, a node that is waiting for its quorum survives a closed terminal', async (t) => {
   const places = await freeNodePorts(2);
   const node = new ClusterNode(places[0]!, places);
   t.after(() => node.end());

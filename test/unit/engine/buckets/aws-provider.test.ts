@@ -82,7 +82,7 @@ test('profiles assume a role using static keys or an instance role (IMDSv2), or 
   await assert.rejects(signerOf('typo'), { name: 'StoreSettingsError', message: /profile typo .* is neither in/ });
 });
 
-test('credentials are loaded once for many requests, renewed before they expire, and outlast an outage', async (t) => {
+test('credentials are cached, renewed before they expire, and survive a provider outage', async (t) => {
   const { aws, set, write } = await world(t);
   const startMs = Date.now();
   let nowMs = startMs;

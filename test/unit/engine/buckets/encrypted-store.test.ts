@@ -25,7 +25,7 @@ async function storeWith(sizeBytes: number) {
   return { bucket, store, read, replace, stored: Buffer.from(bucket.contents.get('a')!.bytes) };
 }
 
-test('every range of an object of any size reads as it was written', () =>
+test('any byte range round-trips, for any object size', () =>
   fc.assert(
     fc.asyncProperty(position, position, position, async (sizeBytes, from, lengthBytes) => {
       const { store, read } = await storeWith(sizeBytes);

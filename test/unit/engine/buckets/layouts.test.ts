@@ -136,7 +136,7 @@ test('a modified or truncated object of an encrypted segment never yields wrong 
   }
 });
 
-test('an old key pair still decrypts, and a missing one is named', async () => {
+test('an old key pair still decrypts, and the error names a missing key pair', async () => {
   const bucket = new MemoryBucket();
   const { segment, content } = sampleSegment('a', 2500);
   await layouts.encrypted(bucket).copy(segment, content);

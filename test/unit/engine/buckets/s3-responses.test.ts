@@ -70,7 +70,7 @@ test('a bucket with Object Lock gets Content-MD5 after its first rejection', asy
   assert.equal(errors, 1);
 });
 
-test("requests are signed with the server's time once it has refused a skewed one", async (t) => {
+test("after a clock skew error, requests are signed with the server's time", async (t) => {
   const store = await storeWith(t, (_method, headers, response) => {
     response.setHeader('date', 'Mon, 01 Jan 2001 12:00:00 GMT');
     return !String(headers['x-amz-date']).startsWith('20010101') && refuse(response, 403, 'RequestTimeTooSkewed');

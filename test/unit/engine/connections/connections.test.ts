@@ -34,7 +34,7 @@ test('a burst of a thousand requests is spread over many turns, in which other c
   assert.ok(max <= 4, `${max} were served in one turn`);
 });
 
-test('a peer that reads its responses slowly is not idle, and one that stops is', async () => {
+test('a slow reader does not count as idle, but a stalled one does', async () => {
   const group = new ShardGroup(1, [topic]);
   const client = group.connect(0);
   client.holdsWrites = true;
@@ -71,7 +71,7 @@ test('an idle connection holds no memory, even if its last request was delayed',
   assert.equal(held(), before);
 });
 
-test('a client that stalls in the middle of a large request blocks others from the controller only for a while', async () => {
+test('a client that stalls within a large request blocks other controller clients only temporarily', async () => {
   const { clock, members } = new ChannelCluster([1]);
   const { listener } = members[0]!;
   const connect = (): FakeClient => {

@@ -18,7 +18,7 @@ async function fireAll(): Promise<{ readonly fired: readonly string[]; readonly 
   return { fired, tookMs };
 }
 
-it('fires once, later, in the order of the delays, and not after cancel', async () => {
+it('timers fire once, asynchronously and in deadline order, unless cancelled', async () => {
   let tried = await fireAll();
   // A pause between two calls makes the order meaningless, so retry.
   while (tried.tookMs > 5) tried = await fireAll();

@@ -70,7 +70,7 @@ test('large files are rejected, as are many variables with a large total size', 
   assert.equal(fill(unclosed), unclosed);
 });
 
-test('a file is read once, however many variables name it', (t) => {
+test('a file is read once, however many variables refer to it', (t) => {
   const { home, fill } = setUp(t);
   const reads = t.mock.method(fs, 'readFileSync');
   syncBuiltinESMExports();

@@ -41,7 +41,7 @@ async function begunLog(disk = new SimulatedDisk()): Promise<PartitionLog> {
   return log;
 }
 
-test('a log begins above the tier with its epochs and its open transactions', async () => {
+test('a log that starts at the end of the remote log restores its epochs and open transactions', async () => {
   const log = await begunLog();
   assert.deepEqual(offsetsOf(log), [2, 100, 100]);
   assert.deepEqual(log.epochs, epochs);
@@ -56,7 +56,7 @@ test('a log begins above the tier with its epochs and its open transactions', as
   assert.deepEqual(read.producerSnapshot, (await tierBeginning()).producerSnapshot);
 });
 
-test('a power failure leaves the whole starting state or none of it', async () => {
+test("a log's initial state is written atomically across power failures", async () => {
   const start = { files: {}, directories: [] };
   const disk = new RecordingDisk<true>(new SimulatedDisk(start));
   const log = await openTestLog(disk, logFixture(), { config });

@@ -62,7 +62,7 @@ test('the checkpoint file round-trips, and a malformed one is rejected', () => {
   }
 });
 
-test('earlier epochs are put before the known ones, and may end within the first of them', () => {
+test('earlier epochs are prepended, and may overlap the first known epoch', () => {
   for (const first of [2, 3]) {
     const epochs = new LeaderEpochs();
     epochs.assign(first, 30);

@@ -60,7 +60,7 @@ for (const [name, options] of [
   });
 }
 
-test('a reader gets nothing at or above its bound, at batch granularity', async () => {
+test('a read returns no batch at or above its upper bound', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   for (let i = 0; i < 10; i++) await appendTo(log, { count: 5 });
   const response = await readFrom(log, 12, 1 << 20, 30);

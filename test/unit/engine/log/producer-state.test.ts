@@ -127,7 +127,7 @@ test('markers are fenced by coordinator epoch and by producer epoch', () => {
   assert.equal(producers.verdict({ producerEpoch: 2, baseSequence: 1 }), 'invalid-producer-epoch');
 });
 
-test('a snapshot carries what is needed to continue, and a corrupt one is rejected', () => {
+test('a snapshot restores the producer state, and a corrupt one is rejected', () => {
   const producers = new Producers();
   producers.append({ baseSequence: 0, count: 3 });
   producers.append({ producerId: 8n, producerEpoch: 2, isTransactional: true, baseSequence: 0 });

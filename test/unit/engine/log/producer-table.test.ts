@@ -88,7 +88,7 @@ test('the table agrees with a map through new epochs, evictions and handoffs', (
   assert.ok(budget.evictedCount > 1000);
 });
 
-test('only an exhausted budget refuses a new producer, however many the partition has', (t) => {
+test("a new producer is rejected only when the memory budget is exhausted, not by a partition's count", (t) => {
   const budget = new ProducerBudget();
   const state = new ProducerState(100_000, budget);
   t.mock.getter(state, 'size', () => 999_999);

@@ -18,7 +18,7 @@ function setUp(
   return [new ConnectionCounts(buffer, 0, limits), new ConnectionCounts(buffer, 1, limits), buffer] as const;
 }
 
-test('all shards count together, and a connection that is refused is not counted', () => {
+test('the limit spans all shards, and rejected connections are not counted', () => {
   const [one, two] = setUp(3, 10);
   assert.equal(one.enter('10.0.0.1'), 'served');
   assert.equal(two.enter('10.0.0.2'), 'served');
@@ -72,7 +72,7 @@ test('connections beyond max.connections wait for room on any shard, and are ser
   assert.equal(one.enter('10.0.0.1'), 'served');
 });
 
-test('waiting connections count for their address, and have descriptors in addition to the served ones', () => {
+test("queued connections count toward their address's limit, and have their own descriptor budget", () => {
   const [one, two] = setUp(3, 5, 7, 2, 100);
   for (let n = 0; n < 3; n++) assert.equal(one.enter('10.0.0.1'), 'served');
   for (let n = 0; n < 2; n++) assert.equal(two.enter('10.0.0.1'), 'waits');

@@ -32,7 +32,7 @@ test('a flood does not use up the capacity of later connections', () => {
   assert.equal(two.take(10, 0), 0);
 });
 
-test('without a limit no connection waits, and with a limit of 0 one is admitted each second', () => {
+test('connections are not delayed without a rate limit, and a limit of 0 admits one per second', () => {
   const { one } = setUp();
   for (let n = 0; n < 1000; n++) assert.equal(one.take(2 ** 31 - 1, 0), 0);
   assert.deepEqual([one.take(0, 0), one.take(0, 0), one.take(0, 0)], [0, 1000, 2000]);

@@ -262,7 +262,7 @@ test('a response without parts keeps its position in the order and sends no byte
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [1]);
 });
 
-test('a peer that does not read gets backpressure: no further requests are started', async () => {
+test('no further requests start while the peer does not read its responses', async () => {
   const fixture = new ConnectionFixture({ echoes: true });
   fixture.transport.holdsWrites = true;
   const size = 2 * mib;
@@ -312,7 +312,7 @@ test('an aborted request closes the connection', async () => {
   assert.equal(fixture.heldCounts, 0);
 });
 
-test('each part of a response is released when it is sent, whatever happens to the others', async () => {
+test('each part of a response is released once sent, independently of the others', async () => {
   const fixture = new ConnectionFixture();
   const dones: (((failed: boolean) => void) | undefined)[] = [];
   fixture.transport.write = (_bytes, done) => void dones.push(done);

@@ -96,7 +96,7 @@ it('lets a write overtake queued creates and renames', () => {
   assert.deepEqual(trial.started, ['n1', 'w1']);
 });
 
-it('keeps slots for writes, however many cold reads and syncs wait', () => {
+it('reserves slots for writes, however many cold reads and syncs are queued', () => {
   const trial = new Fixture(10);
   for (let index = 0; index < 40; index++) trial.submit(index % 2 === 0 ? lane.read : lane.sync, `o${index}`);
   assert.equal(trial.started.length, 8);

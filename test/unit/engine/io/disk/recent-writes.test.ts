@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 const { maxWriteBytes, keptMs } = diskLimits.recentWrites;
 
-test("a read gets the bytes of its file's last write or nothing, however often the ring wraps", () => {
+test("a read returns the file's last write or a cache miss, however often the ring wraps", () => {
   const random = new SeededRandom(1);
   const recent = new RecentWrites();
   const source = new Uint8Array(4 * maxWriteBytes);

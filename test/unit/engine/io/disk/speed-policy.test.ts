@@ -25,7 +25,7 @@ it('adds up slow writes that are close together', () => {
   );
 });
 
-it('doubles the quiet time with each stall up to a limit, and forgets old stalls', () => {
+it('doubles the cooldown with each stall up to a limit, and forgets old stalls', () => {
   const policy = new SpeedPolicy();
   let nowMs = 0;
   const stall = (): number => {

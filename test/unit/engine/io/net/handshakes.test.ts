@@ -35,7 +35,7 @@ test('2,000 distant clients that connect at once are all served', () => {
   assert.deepEqual(new Set(outcomesOf(new Array(2000).fill(500))), new Set(['served']));
 });
 
-test('a client is served behind any number of handshakes that never finish', () => {
+test('stalled handshakes never lock out a new client', () => {
   for (const count of [handshakeLimits.begunAtOnce, handshakeLimits.atOnce + 100]) {
     const outcomes = outcomesOf([...new Array(count).fill(3_600_000), 50]);
     assert.deepEqual([outcomes.pop(), new Set(outcomes)], ['served', new Set(['closed'])]);

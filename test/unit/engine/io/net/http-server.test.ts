@@ -148,7 +148,7 @@ test('connections over the limit are closed, and existing ones keep working', as
   await until(isServed, 'there is room for another');
 });
 
-test('a port in use is refused in one line', async (t) => {
+test('a port in use fails with a one-line error', async (t) => {
   const server = await serve(t);
   const second = serveHttp({ host: '127.0.0.1', port: server.port, respond: () => undefined, failed: () => {} });
   await assert.rejects(second, (error: Error) => {

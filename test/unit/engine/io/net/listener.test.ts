@@ -230,7 +230,7 @@ describe('transport', () => {
     await serverEvents.until(() => serverEvents.receivedBytes === 1000);
   });
 
-  it('still responds to a peer that is done sending', async (t) => {
+  it('still responds to a peer that has half-closed the connection', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);
     client.write(pattern(10, 1));
     client.end();

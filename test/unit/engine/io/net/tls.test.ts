@@ -84,7 +84,7 @@ async function connected(t: TestContext, port: number, material: TlsMaterial, to
 }
 
 describe('TLS', () => {
-  it('carries bytes of all lengths both ways, in order, and stops while the owner does not read', async (t) => {
+  it('transfers data of any length in order in both directions, with backpressure', async (t) => {
     const { listener, accepted } = await served(t);
     const client = await connected(t, listener.port, certificates.material(null));
     const [server] = accepted;
@@ -216,7 +216,7 @@ describe('TLS', () => {
     await accepted[0]!.events.until(() => accepted[0]!.events.receivedBytes === 10);
   });
 
-  it('does not count the time in which a connection waits for its turn', async (t) => {
+  it('excludes queueing time from the handshake timeout', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const { listener, accepted } = await served(t, ofNode, host, (transport) => transport.pauseReading());
     const client = connected(t, listener.port, certificates.material(null));

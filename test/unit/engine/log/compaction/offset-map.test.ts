@@ -72,7 +72,7 @@ test('the map holds the newest offset of each key, up to its load factor', () =>
   }
 });
 
-test('a map takes no more memory than its keys can need', () => {
+test("a map's memory is bounded by its key count", () => {
   assert.ok(new OffsetMap(10, 128 << 20, 0.9, hashKey).slots < 20);
   assert.ok(new OffsetMap(0, 128 << 20, 0.9, hashKey).put(bytesOf('a'), 0, 1, 0));
 });

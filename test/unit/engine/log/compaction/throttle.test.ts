@@ -13,7 +13,7 @@ async function waitMs(throttle: CleanerThrottle, clock: ManualClock, bytes: numb
   return clock.nowMs - startedMs;
 }
 
-test('the byte rate is limited, whatever the sizes', async () => {
+test('the throttle limits the byte rate for any chunk size', async () => {
   const clock = new ManualClock();
   const throttle = new CleanerThrottle(clock, 10_000);
   let waited = 0;

@@ -176,7 +176,7 @@ test('a timestamp that is not a safe integer is rejected with a message, even if
   );
 });
 
-test('a rejection lists no more record errors than a response should hold', () => {
+test('a rejection caps the number of record errors', () => {
   const builder = new BatchBuilder();
   for (let i = 0; i < batchLimits.recordErrors + 100; i++) builder.append(nowMs, null, null);
   const batch = builder.build(checksum);

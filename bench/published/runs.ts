@@ -17,7 +17,7 @@ export interface PublishedRun {
   readonly isFeature?: boolean;
 }
 
-/** Three JVMs that share two cores take this much longer to compile their hot code. */
+/** Warm-up in seconds. Three JVMs that share two cores need longer to compile their hot code. */
 const [oneNode, threeNodes] = [60, 180];
 const shortRounds = '--rounds 5 --seconds 3 --warm-up 1 --no-sink';
 

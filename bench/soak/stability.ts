@@ -14,7 +14,7 @@ export interface Series {
 
 /** In a shorter run, logs are still filling after the first quarter. */
 export const minBeats = 12 * keptBeats;
-/** Restarts make some visits fail. */
+/** The fraction of task runs that may fail, since restarts interrupt some of them. */
 const maxFailedShare = 0.1;
 
 /**

@@ -28,8 +28,8 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
   return { apiKey: recordKey.brokerRegistrationChange, version, message };
 }
 
-// After a partial decision, the remaining work follows from the state: a fenced broker may lead only partitions whose
-// sole replica it hosts.
+// A change that is applied in parts keeps no cursor. The metadata shows what remains, because a fenced broker may lead
+// only partitions whose sole replica it hosts.
 
 /**
  * Partition changes are written first, so that no reader sees a fenced broker leading a partition that another could

@@ -232,7 +232,7 @@ export class ShardReplicas implements PartitionSource {
     if (isMoving) this.open(row, partitions.topicGeneration(row));
   }
 
-  /** A log was recovered and is open. If the partition has other replicas, it is compared with them now or later. */
+  /** Wakes a replica after its log is recovered, unless it has no other replicas or may stay asleep. */
   private recovered({ identity: { row }, isOnline }: Partition): void {
     if (isOnline && this.mustOpen(row, true)) this.wake(row);
   }
@@ -319,10 +319,10 @@ export class ShardReplicas implements PartitionSource {
     } else this.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, () => {});
   }
 
-  /** Drops the object: waiting requests fail with `code`, and the log is closed. */
+  /** Drops the partition object: waiting requests fail with `code`, and the log is closed. */
   drop(row: PartitionRow, code: number, done: () => void): void {
     const partition = this.partitions.get(row);
-    // Partitions that are open only for maintenance are closed by maintenance, and recovered whichever node leads.
+    // Maintenance closes the partitions that only it has opened. Their recovery continues whichever node leads.
     if (partition === undefined || !partition.usage.isRequested || this.isClosing) {
       done();
       return;

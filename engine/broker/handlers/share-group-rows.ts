@@ -25,7 +25,7 @@ import { handleDeleteShareGroupOffsets } from './92-delete-share-group-offsets.t
 const ofBrokers = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
 const describing = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
 
-/** The rows of table.ts for the coordinators of share groups. */
+/** The share group and share coordinator APIs, which table.ts includes. */
 export const shareGroupApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.ShareGroupHeartbeat,

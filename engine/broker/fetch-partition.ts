@@ -72,6 +72,8 @@ export class FetchPartition {
   isIdle = false;
   /** The watch has fired or the position has changed since the owner was last asked. */
   hasChanged = true;
+  /** The last visit found records, but read none. */
+  wasSkipped = false;
   errorCode = 0;
   highWatermark = -1;
   lastStableOffset = -1;

@@ -48,6 +48,7 @@ export function writeEntries({ targets, words, base }: Pick<FetchPart, 'targets'
 export function readEntry(words: Int32Array, at: number, target: FetchPartition): void {
   target.errorCode = words[at + fetchEntry.errorCode];
   target.isIdle = words[at + fetchEntry.isIdle] === 1;
+  target.wasSkipped = words[at + fetchEntry.readable] > 0 && words[at + fetchEntry.chunk] === noChunk;
   target.readOffset = getWide(words, at + fetchEntry.fetchOffset);
   target.highWatermark = getWide(words, at + fetchEntry.highWatermark);
   target.lastStableOffset = getWide(words, at + fetchEntry.lastStableOffset);

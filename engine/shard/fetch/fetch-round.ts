@@ -112,7 +112,11 @@ export class FetchRound {
    */
   get mayReadAtOnce(): boolean {
     let asked = this.targets.length > 1 ? limits.usualBatchBytes : 0;
-    for (const { maxBytes } of this.targets) asked += maxBytes;
+    for (const { maxBytes, wasSkipped } of this.targets) {
+      // Its batch may be over the limit, and only a probe shows whether it is the first with readable records.
+      if (wasSkipped) return false;
+      asked += maxBytes;
+    }
     return this.call.minBytes <= 1 && asked <= this.call.maxBytes;
   }
 

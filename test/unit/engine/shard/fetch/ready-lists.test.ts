@@ -51,6 +51,25 @@ test('partitions take turns when max_bytes has room for one batch', async () => 
   assert.deepEqual(consumer.served, order);
 });
 
+test("a batch over its partition's limit is served although an earlier partition's records cannot be read", async () => {
+  for (const shards of [1, 3]) {
+    for (const usesSession of [true, false]) {
+      const topicConfigs = new Map([['max.message.bytes', `${2 << 20}`]]);
+      const cluster = await ReplicaCluster.start({ nodes: 1, shards, partitions, topicConfigs });
+      // These partitions have records beyond the consumer's position, but it is out of range.
+      for (const index of all.slice(0, -1)) {
+        await produce(cluster, index);
+        replicaOf(cluster, 1, index).deleteRecordsBefore(1, 100, () => {});
+      }
+      assert.equal((await cluster.produceAndWait(1, 5, testBatch({ valueBytes: 1 << 20 })))?.errorCode, 0);
+      const consumer = Object.assign(new SessionConsumer(cluster, 1, all), { usesSession });
+      await cluster.until(() => consumer.responseCount >= 2, 'two responses');
+      assert.equal(consumer.latest.get(0)?.errorCode, errorCode.OFFSET_OUT_OF_RANGE);
+      assert.deepEqual(consumer.served, [5], `${shards} shards`);
+    }
+  }
+});
+
 test('min_bytes adds up the records of partitions that become ready one after the other', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, partitions });
   const consumer = new SessionConsumer(cluster, 1, all);

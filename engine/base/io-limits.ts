@@ -76,8 +76,13 @@ export const transportLimits = {
 
 /** Limits of TLS handshakes, for each thread that has a listener with TLS. */
 export const handshakeLimits = {
-  /** A client has this long for its first bytes, and as long again once its handshake has begun. */
+  /** A client has this long for its first bytes. */
   ms: 10_000,
+  /**
+   * The time for a handshake that has begun: the longest connection setup timeout of Apache Kafka's clients. A client
+   * that opens many connections at once is slow on all of them.
+   */
+  begunMs: 30_000,
   /**
    * How many connections may be in a handshake. Beyond that, the oldest whose handshake has not begun is closed.
    */

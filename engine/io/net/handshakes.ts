@@ -40,12 +40,12 @@ export class Handshakes {
 
   add(handshake: Handshake): void {
     if (this.#open.size >= limits.atOnce) this.#abortOldest(this.#open.keys().filter((each) => !this.#begun.has(each)));
-    this.#startTimer(handshake);
+    this.#startTimer(handshake, limits.ms);
   }
 
-  #startTimer(handshake: Handshake): void {
-    const late = (): void => this.#abort(handshake, `it took more than ${limits.ms / 1000} seconds`);
-    this.#open.set(handshake, this.#clock.schedule(limits.ms, late));
+  #startTimer(handshake: Handshake, timeoutMs: number): void {
+    const late = (): void => this.#abort(handshake, `it took more than ${timeoutMs / 1000} seconds`);
+    this.#open.set(handshake, this.#clock.schedule(timeoutMs, late));
   }
 
   /**
@@ -99,7 +99,7 @@ export class Handshakes {
         if (!this.#makeRoom()) return;
         this.#ready.delete(handshake);
         this.#begun.set(handshake, this.#clock.monotonicMs());
-        this.#startTimer(handshake);
+        this.#startTimer(handshake, limits.begunMs);
         handshake.begin();
       }
     });

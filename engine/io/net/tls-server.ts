@@ -112,7 +112,7 @@ export class TlsServer {
       ...options,
       requestCert: clientCertificates !== 'none',
       rejectUnauthorized: clientCertificates === 'required',
-      handshakeTimeout: handshakeLimits.ms,
+      handshakeTimeout: handshakeLimits.begunMs,
     });
     // Node's server omits allowPartialTrustChain when it creates its context.
     (server as unknown as { _sharedCreds: SecureContext })._sharedCreds = createSecureContext(options);

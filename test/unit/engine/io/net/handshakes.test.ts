@@ -18,7 +18,7 @@ function outcomesOf(roundTripsMs: readonly number[]): string[] {
     };
     const begin = (): void => {
       outcomes[index] = 'begun';
-      clock.schedule(handshakeLimits.ms + 1, () => assert.notEqual(outcomes[index], 'begun'));
+      clock.schedule(handshakeLimits.begunMs + 1, () => assert.notEqual(outcomes[index], 'begun'));
       assert.ok(++begunCount <= handshakeLimits.begunAtOnce);
       clock.schedule(roundTripMs, () => outcomes[index] === 'begun' && end('served'));
     };
@@ -26,13 +26,18 @@ function outcomesOf(roundTripsMs: readonly number[]): string[] {
     handshakes.add(handshake);
     handshakes.ready(handshake);
   }
-  for (let ms = 0; ms <= 2 * handshakeLimits.ms; ms++) clock.advance(1);
+  for (let ms = 0; ms <= 2 * handshakeLimits.begunMs; ms++) clock.advance(1);
   assert.equal(handshakes.size, 0);
   return outcomes;
 }
 
 test('2,000 distant clients that connect at once are all served', () => {
   assert.deepEqual(new Set(outcomesOf(new Array(2000).fill(500))), new Set(['served']));
+});
+
+test('a client that is slow because it opens 1,000 connections at once is served on all of them', () => {
+  const roundTripsMs = Array.from({ length: 1000 }, (_, index) => 8000 + 10 * index);
+  assert.deepEqual(new Set(outcomesOf(roundTripsMs)), new Set(['served']));
 });
 
 test('stalled handshakes never lock out a new client', () => {

@@ -10,6 +10,7 @@ import type { CompletedBatch } from '../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
 import type { RecordContent } from '../protocol/records/delay-marks.ts';
 import type { AlterPartitionResult, BrokerStates, ProposedChange } from './leadership.ts';
+import type { Partition } from './partition.ts';
 import type { ThrottledPartitions } from './throttle.ts';
 import type { ReplicaTier } from './tier.ts';
 
@@ -133,6 +134,8 @@ export interface ReplicaHost {
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;
+  /** The partition has `flush.ms` or delayed records, which need a check at every tick. */
+  needsTicks?(partition: Partition): void;
   /** The broker's `file.delete.delay.ms`, for files that outlive their topic. */
   fileDeleteDelayMs(): number;
   /**

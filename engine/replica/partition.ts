@@ -241,6 +241,10 @@ export class Partition implements AppendTarget {
     return this.settings.log;
   }
 
+  get hasTimedWork(): boolean {
+    return this.delayedRecords !== null || this.settings.log.flushMs < Number.MAX_SAFE_INTEGER;
+  }
+
   /** Requests wait, and nothing new changes the log, until `release`. */
   hold(): void {
     this.gate.hold();
@@ -269,6 +273,7 @@ export class Partition implements AppendTarget {
   private configureLog(log: PartitionLog): LogChange {
     const hasStartMoved = log.setConfig(this.settings.log);
     if (this.validation.delays !== undefined) this.expectDelays();
+    else if (this.hasTimedWork) this.host.needsTicks?.(this);
     return hasStartMoved ? 'start' : 'config';
   }
 
@@ -286,6 +291,7 @@ export class Partition implements AppendTarget {
   /** This log may have delayed records. Without a `state`, it has had none so far. */
   expectDelays(state?: DelayState): void {
     this.delayedRecords ??= new PartitionDelays(this, this.queue, this.host, state);
+    this.host.needsTicks?.(this);
   }
 
   /** Whether a read of `log` failed only because the partition has since switched to another log. */

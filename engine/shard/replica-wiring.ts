@@ -26,6 +26,7 @@ export interface ReplicaParts {
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
   readonly suspectLog: NonNullable<ReplicaHost['suspectLog']>;
+  readonly needsTicks: NonNullable<ReplicaHost['needsTicks']>;
   /** A getter, because the tier is created after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
@@ -78,6 +79,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       },
       settingsOf: (row) => config.topicSettings(row),
       needsSubmit: parts.needsSubmit,
+      needsTicks: parts.needsTicks,
       fileDeleteDelayMs: () => config.number('log.segment.delete.delay.ms'),
       writeCheckpoints: (which, done) => checkpoints[which].write(done),
       logLost: (row) => environment.logLost?.(row),

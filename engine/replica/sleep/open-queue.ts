@@ -20,6 +20,10 @@ export class OpenQueue {
     return this.waiting.size > 0;
   }
 
+  isRunning(row: PartitionRow): boolean {
+    return this.running.has(row);
+  }
+
   runningRows(): PartitionRow[] {
     return [...this.running.keys()];
   }

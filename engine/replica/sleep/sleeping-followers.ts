@@ -95,7 +95,11 @@ export class SleepingFollowers {
   maySleep(partition: Partition): boolean {
     if (!partition.sleepState.isCaughtUpAsFollower) return false;
     const { row } = partition.identity;
-    const term = this.replicas.metadata.partitions.leaderAndIsrOf(row);
+    const { partitions } = this.replicas.metadata;
+    // Nearly all awake followers are on the wake list, and checking that is cheaper than a consistent read of the row.
+    const isWoken = this.leaders.get(partitions.leader(row))?.listener.isOnWakeList(partition.identity) === true;
+    if (isWoken && !this.opening.isRunning(row)) return false;
+    const term = partitions.leaderAndIsrOf(row);
     if (term.leaderEpoch !== partition.leaderEpoch || !term.isr.includes(this.nodeId)) return false;
     this.endTurn(row);
     const listener = this.leaders.get(term.leader)?.listener;

@@ -38,6 +38,8 @@ export class PartitionMaintenance {
   /** A check of all open partitions is in progress. */
   private isChecking = false;
   private hasWarnedOfTier = false;
+  /** Includes every open partition that has timed work. */
+  private readonly timed = new Set<Partition>();
   private readonly offline = new Set<number>();
   /** Directories that still have unrecovered logs after an unclean shutdown. */
   private readonly unrecovered = new Set<number>();
@@ -91,6 +93,10 @@ export class PartitionMaintenance {
 
   checkRetentionSoon(): void {
     this.nextRetentionMs = 0;
+  }
+
+  checkEveryTick(partition: Partition): void {
+    this.timed.add(partition);
   }
 
   configChanged(): void {
@@ -168,12 +174,16 @@ export class PartitionMaintenance {
         maintenanceLimits.routineTicks,
       );
       const checksAll = this.flushCheckCount++ % period === 0;
-      yield* this.each((partition) => {
-        this.flushIfDue(partition, wallMs);
-        if (partition.delays === null || partition.role !== 'leader') return;
-        gauges.delayedRecords += partition.delays.waitingCount;
-        gauges.retryDeadLetters += partition.delays.deadCount;
-      }, checksAll);
+      yield* this.forgetUntimed();
+      yield* this.each(
+        (partition) => {
+          this.flushIfDue(partition, wallMs);
+          if (partition.delays === null || partition.role !== 'leader') return;
+          gauges.delayedRecords += partition.delays.waitingCount;
+          gauges.retryDeadLetters += partition.delays.deadCount;
+        },
+        checksAll ? this.replicas.live() : this.timed,
+      );
       this.gauges = gauges;
     }
     if (now >= this.nextExpiryMs) {
@@ -186,11 +196,25 @@ export class PartitionMaintenance {
     }
   }
 
-  private *each(action: (partition: Partition) => void, all = true): Generator<void> {
-    for (const partition of this.replicas.live()) {
-      if ((all || hasTimedWork(partition)) && partition.isOnline && partition.isOpen) action(partition);
+  private *each(
+    action: (partition: Partition) => void,
+    among: Iterable<Partition> = this.replicas.live(),
+  ): Generator<void> {
+    for (const partition of among) {
+      if (this.isLive(partition) && partition.isOnline && partition.isOpen) action(partition);
       yield;
     }
+  }
+
+  private *forgetUntimed(): Generator<void> {
+    for (const partition of this.timed) {
+      if (!this.isLive(partition) || !partition.hasTimedWork) this.timed.delete(partition);
+      yield;
+    }
+  }
+
+  private isLive(partition: Partition): boolean {
+    return this.replicas.peek(partition.identity.row) === partition;
   }
 
   private *ownRows(wanted: (row: PartitionRow) => boolean): Generator<void, PartitionRow[]> {
@@ -297,8 +321,4 @@ export class PartitionMaintenance {
       }
     }
   }
-}
-
-function hasTimedWork({ delays, logConfig }: Partition): boolean {
-  return delays !== null || logConfig.flushMs < Number.MAX_SAFE_INTEGER;
 }

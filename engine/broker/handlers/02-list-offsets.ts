@@ -2,9 +2,7 @@ import { readerId } from '../../base/fetch-reader.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
-import type { ListOffsetsPartitionResponse } from '../../protocol/generated/list-offsets-response.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
-import type { Init } from '../../protocol/types.ts';
 import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { ListOffsetsItem, ListOffsetsResult } from '../partition-requests.ts';
@@ -26,16 +24,22 @@ import type { BrokerServices } from '../services.ts';
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
 
 /** The first version with each special value. */
-const specialTimestampsSince: ReadonlyMap<bigint, number> = new Map([
-  [-1n, 0],
-  [-2n, 0],
-  [-3n, 7],
-  [-4n, 8],
-  [-5n, 9],
-  [-6n, 11],
+const specialTimestampsSince: ReadonlyMap<number, number> = new Map([
+  [-1, 0],
+  [-2, 0],
+  [-3, 7],
+  [-4, 8],
+  [-5, 9],
+  [-6, 11],
 ]);
 
-type PartitionResult = Init<ListOffsetsPartitionResponse>;
+interface PartitionResult {
+  readonly partitionIndex: number;
+  errorCode: number;
+  timestamp: bigint;
+  offset: bigint;
+  leaderEpoch: number;
+}
 
 type Lookup = OwnerItem<ListOffsetsItem, ListOffsetsResult>;
 
@@ -78,70 +82,70 @@ function* lookupsOf(
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
-  for (const [name, requested] of deduplicate(request)) {
+  for (const [name, entries] of Map.groupBy(request.topics, (topic) => topic.name)) {
+    const { distinct, repeated } = deduplicate(entries.flatMap((topic) => topic.partitions));
+    if (distinct.length === 0) continue;
     const partitions: PartitionResult[] = [];
     topics.push({ name, partitions });
     let topicRow = services.topics.findByNameString(name);
     const generation = topicRow < 0 ? -1 : services.topics.generationOf(topicRow);
-    for (const [index, asked] of requested) {
+    for (const { partitionIndex: index, currentLeaderEpoch, timestamp } of distinct) {
       // The topic may have been deleted since the last turn, and its row reused.
       if (topicRow >= 0 && services.topics.generationOf(topicRow) !== generation) topicRow = -1;
-      const code = isolationIsKnown ? checkTimestamp(asked, version) : errorCode.UNKNOWN_SERVER_ERROR;
-      const reader = { onlyOfLeader, currentLeaderEpoch: asked?.currentLeaderEpoch };
-      const place = code === 0 ? locatePartition(services, topicRow, index, reader) : code;
-      if (typeof place === 'number') {
-        partitions.push({ partitionIndex: index, errorCode: place });
-        continue;
-      }
-      const position = partitions.push({ partitionIndex: index }) - 1;
-      const { owner, row, topicGeneration } = place;
+      const timestampMs = timestamp === -1n ? -1 : Number(timestamp);
+      const invalid = repeated?.has(index) ? errorCode.INVALID_REQUEST : checkTimestamp(timestampMs, version);
+      const code = isolationIsKnown ? invalid : errorCode.UNKNOWN_SERVER_ERROR;
+      const place = code || locatePartition(services, topicRow, index, { onlyOfLeader, currentLeaderEpoch });
+      const result = emptyResult(index, typeof place === 'number' ? place : 0);
+      partitions.push(result);
+      if (typeof place === 'number') continue;
       yield {
-        owner,
-        item: {
-          row,
-          topicGeneration,
-          currentLeaderEpoch: asked!.currentLeaderEpoch,
-          timestampMs: Number(asked!.timestamp),
-        },
-        onResponse: (response) => {
-          partitions[position] = responseOf(index, response, version);
-        },
+        owner: place.owner,
+        item: { row: place.row, topicGeneration: place.topicGeneration, currentLeaderEpoch, timestampMs },
+        onResponse: (response) => fill(result, response, version),
       };
     }
   }
 }
 
-/** The requested partitions by topic, each once; null for one that was named more than once. */
-function deduplicate(request: ListOffsetsRequest): Map<string, Map<number, ListOffsetsPartition | null>> {
-  const topics = new Map<string, Map<number, ListOffsetsPartition | null>>();
-  for (const { name, partitions } of request.topics) {
-    if (partitions.length === 0) continue;
-    const known = topics.get(name) ?? new Map<number, ListOffsetsPartition | null>();
-    topics.set(name, known);
-    for (const asked of partitions) known.set(asked.partitionIndex, known.has(asked.partitionIndex) ? null : asked);
-  }
-  return topics;
+/** A topic's requested partitions, each once, and the indexes of those that were named more than once. */
+function deduplicate(requested: readonly ListOffsetsPartition[]): {
+  readonly distinct: readonly ListOffsetsPartition[];
+  readonly repeated?: ReadonlySet<number>;
+} {
+  const isAscending = requested.every((each, at) => at === 0 || requested[at - 1].partitionIndex < each.partitionIndex);
+  if (isAscending) return { distinct: requested };
+  const [seen, repeated] = [new Set<number>(), new Set<number>()];
+  const distinct = requested.filter(({ partitionIndex }) => {
+    const isNew = !seen.has(partitionIndex);
+    (isNew ? seen : repeated).add(partitionIndex);
+    return isNew;
+  });
+  return { distinct, repeated };
 }
 
-function checkTimestamp(asked: ListOffsetsPartition | null, version: number): number {
-  if (asked === null) return errorCode.INVALID_REQUEST;
-  if (asked.timestamp >= 0n) return 0;
-  const since = specialTimestampsSince.get(asked.timestamp);
+function checkTimestamp(timestampMs: number, version: number): number {
+  if (timestampMs >= 0) return 0;
+  const since = specialTimestampsSince.get(timestampMs);
   return since !== undefined && version >= since ? 0 : errorCode.UNSUPPORTED_VERSION;
+}
+
+function emptyResult(partitionIndex: number, code: number): PartitionResult {
+  return { partitionIndex, errorCode: code, timestamp: -1n, offset: -1n, leaderEpoch: -1 };
 }
 
 /**
  * Epochs were added in version 4. If a shard died, the partition may have another leader: the client asks for metadata
  * again.
  */
-function responseOf(partitionIndex: number, response: ListOffsetsResult | undefined, version: number): PartitionResult {
-  if (response === undefined) return { partitionIndex, errorCode: errorCode.NOT_LEADER_OR_FOLLOWER };
+function fill(result: PartitionResult, response: ListOffsetsResult | undefined, version: number): void {
+  if (response === undefined) {
+    result.errorCode = errorCode.NOT_LEADER_OR_FOLLOWER;
+    return;
+  }
   const isUnavailable = response.errorCode === errorCode.OFFSET_NOT_AVAILABLE && version < 5;
-  return {
-    partitionIndex,
-    errorCode: isUnavailable ? errorCode.LEADER_NOT_AVAILABLE : response.errorCode,
-    timestamp: BigInt(response.timestampMs),
-    offset: BigInt(response.offset),
-    leaderEpoch: version >= 4 ? response.leaderEpoch : -1,
-  };
+  result.errorCode = isUnavailable ? errorCode.LEADER_NOT_AVAILABLE : response.errorCode;
+  if (response.timestampMs !== -1) result.timestamp = BigInt(response.timestampMs);
+  result.offset = BigInt(response.offset);
+  if (version >= 4) result.leaderEpoch = response.leaderEpoch;
 }

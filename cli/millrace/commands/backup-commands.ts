@@ -29,7 +29,7 @@ export function keyFileOption(): Option {
 }
 
 function withDestination(command: Command, flag: '--to' | '--from'): Command {
-  const place = new Option(`${flag} <place>`, 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
+  const place = new Option(`${flag} <location>`, 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
   return command
     .addOption(place.makeOptionMandatory())
     .addOption(keyFileOption())

@@ -27,7 +27,7 @@ export function addConsume(program: Command, context: Context): void {
   program
     .command('consume <topic>')
     .description('print the records of a topic, one per line, up to the current log end offset')
-    .option('--from <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z', 'earliest')
+    .option('--from <position>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z', 'earliest')
     .option('-p, --partition <number>', 'consume only this partition', wholeNumber(0))
     .option('-n, --count <number>', 'exit after this many records', wholeNumber(1))
     .option('-f, --follow', 'keep consuming new records until Ctrl-C')

@@ -76,7 +76,7 @@ function addMutatingCommands(group: Command, context: Context): void {
     .command('reset <name>')
     .description('reset the offsets of an empty group for a topic')
     .requiredOption('-t, --topic <topic>', 'the topic whose offsets to reset')
-    .requiredOption('--to <place>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z')
+    .requiredOption('--to <position>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z')
     .option('--dry-run', 'show the new offsets without committing them')
     .action(async (name: string, options: ResetOptions, command: Command) => {
       await context.withClient(command, async (client, { format }) => {

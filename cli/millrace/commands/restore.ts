@@ -8,7 +8,7 @@ function parseName(text: string): string {
 }
 
 export function addRestore(backup: Command, context: Context): void {
-  const from = new Option('--from <place>', 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
+  const from = new Option('--from <location>', 's3://BUCKET/PREFIX or a directory').env('MILLRACE_BACKUPS');
   backup
     .command('restore')
     .description('restore topics or a whole cluster; run it again to resume after an interruption')

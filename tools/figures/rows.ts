@@ -75,6 +75,11 @@ export const kafkaRows: readonly ResultRow[] = [
   ),
   rows(
     'neighbours',
+    ['Beside ListOffsets', 'A small topic beside ListOffsets requests', '与 ListOffsets 请求共存的小主题'],
+    p99,
+  ),
+  rows(
+    'neighbours',
     ['Beside short-lived', 'A small topic beside short-lived producers', '与短生命周期生产者共存的小主题'],
     p99,
   ),

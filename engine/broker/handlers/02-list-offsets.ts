@@ -83,7 +83,8 @@ function* lookupsOf(
   const onlyOfLeader = request.replicaId !== readerId.comparer;
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
   for (const [name, entries] of Map.groupBy(request.topics, (topic) => topic.name)) {
-    const { distinct, repeated } = deduplicate(entries.flatMap((topic) => topic.partitions));
+    const requested = entries.length === 1 ? entries[0].partitions : entries.flatMap((topic) => topic.partitions);
+    const { distinct, repeated } = deduplicate(requested);
     if (distinct.length === 0) continue;
     const partitions: PartitionResult[] = [];
     topics.push({ name, partitions });

@@ -78,6 +78,8 @@ const quietLog = {
   'log4j.appender.out.layout.ConversionPattern': '[%d] %p %m (%c)%n',
 };
 
+const dumpTimeoutMs = 5000;
+
 const classpaths = new Map<ZooKeeperRelease, string>();
 
 /** Installs the jars if needed, or skips the test. Returns whether the test can continue. */
@@ -232,7 +234,7 @@ class Broker implements ZooKeeperBroker {
   async restart(): Promise<void> {
     await this.kill();
     // A broker exits if its id is still registered.
-    await eventually(async () => !(await this.isRegistered()), `the session of broker ${this.id} expires`);
+    await eventually(() => this.isUnregistered(), `the session of broker ${this.id} expires`);
     this.server = await startJavaServer('Apache Kafka', this.args, this.port);
     await this.untilBrokersKnown([this]);
   }
@@ -253,9 +255,12 @@ class Broker implements ZooKeeperBroker {
     });
   }
 
-  private async isRegistered(): Promise<boolean> {
+  /** ZooKeeper listens before it serves, and may never respond to an early connection. That counts as not yet. */
+  private async isUnregistered(): Promise<boolean> {
     const socket = connectSocket(this.zooKeeperPort, '127.0.0.1');
     socket.write('dump');
-    return (await text(socket)).includes(`/brokers/ids/${this.id}\n`);
+    const silence = new Promise<null>((resolve) => socket.setTimeout(dumpTimeoutMs, () => resolve(null)));
+    const dump = await Promise.race([text(socket), silence]).finally(() => socket.destroy());
+    return dump !== null && !dump.includes(`/brokers/ids/${this.id}\n`);
   }
 }

@@ -181,10 +181,14 @@ export class KnownCluster implements AsyncDisposable {
       cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
     const cached = this.topics.get(name);
     if (isFresh(cached)) return cached.topic;
-    const errors = await this.batchLookup(name, creates);
-    const read = this.topics.get(name);
-    if (isFresh(read)) return read.topic;
-    throw new KafkaError(errors.get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`);
+    for (let asked = 1; ; asked++) {
+      const code = (await this.batchLookup(name, creates)).get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      const read = this.topics.get(name);
+      if (isFresh(read)) return read.topic;
+      // A broker may not yet know a new topic that another broker has reported, so the other brokers are asked too.
+      const mayLag = cached !== undefined && code === errorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      if (!mayLag || asked >= this.nodes.size) throw new KafkaError(code, `topic ${name}`);
+    }
   }
 
   /** A topic's cached metadata, however stale, or null. */
@@ -196,6 +200,11 @@ export class KnownCluster implements AsyncDisposable {
   forgetTopic(name: string): void {
     const cached = this.topics.get(name);
     if (cached !== undefined) cached.readAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Removes a deleted topic from the cache. */
+  removeTopic(name: string): void {
+    this.topics.delete(name);
   }
 
   /** Returns the leader's node ID. Throws KafkaError, including if the partition has no leader. */

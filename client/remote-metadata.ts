@@ -18,8 +18,7 @@ const creationWaitMs = 60_000;
 
 /** The number of the topic's partitions; 0 if the cluster does not have it. */
 export async function remoteMetadataPartitions(client: Client): Promise<number> {
-  const exists = (await client.admin.listTopics()).visible.some(({ name }) => name === topic);
-  return exists ? (await client.admin.topic(topic)).partitions.length : 0;
+  return (await client.admin.listTopics()).visible.find(({ name }) => name === topic)?.partitions.length ?? 0;
 }
 
 /**

@@ -9,11 +9,11 @@ import { runChaos } from './chaos.ts';
 
 const isLinux = process.platform === 'linux';
 
-test('three nodes lose nothing under faults', { skip: !isLinux }, async (t) => {
+test('a three-node cluster loses no records under faults', { skip: !isLinux }, async (t) => {
   assertNoFindings(await runChaos({ ...short, programs: ['millrace'], seed: 1, directory: tempDirFor(t) }));
 });
 
-test('real client libraries lose nothing under faults', { skip: !isLinux }, async (t) => {
+test('the Java client, kcat and kafkajs lose no records under faults', { skip: !isLinux }, async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const libraries = ['java', 'kcat', 'kafkajs'] as const;
   const only = ['kill-leader', 'pause', 'isolate-leader', 'resets'];

@@ -133,7 +133,7 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   assert.equal(labelsIn((await readPartitions(place, await place.manifest(created.id), 'old'))[0]!), expected);
 });
 
-longTest("a backup of Apache Kafka has its log's bytes, and the indexes that its broker wrote", async (t) => {
+longTest("a backup of an Apache Kafka partition matches the broker's log and index files", async (t) => {
   if (findProgram('java') === null) return void skipForWant(t, 'java');
   const properties = { 'offsets.topic.replication.factor': '1' };
   const cluster = await TestCluster.start([{ id: 1, of: 'apache', properties }], t);

@@ -36,7 +36,7 @@ test('measuring two claims produces a table, a page and result lines', async (t)
   assert.match(readFileSync(page, 'utf8'), /<h2>claim transactions-100/);
 });
 
-test('a claim with acks=1 waits for its followers', async (t) => {
+test('a claim with acks=1 reports the replicated rate as well as the accepted rate', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const [run] = (await runBriefly(t, 'producer-acks-1')).runs;
   const [replicated, accepted] = ['records/s', 'accepted records/s'].map((name) => roundValues(run, 'ours', name)[0]);

@@ -104,7 +104,7 @@ test('the default run compares two clusters, one over TLS and SASL, and its file
   await untilNoTopics();
 });
 
-test('every kind of producer has all its records read back', async () => {
+test('the bench reads back all records with different codecs, acks and batch sizes', async () => {
   const codecs = byLength(['lz4'], ['gzip', 'snappy', 'lz4', 'zstd']);
   for (const words of [
     ...codecs.map((codec) => `produce --keys --topics 2 --compression ${codec} --threads 2 --acks 1`),
@@ -144,7 +144,7 @@ longTest('the search reports a rate that meets the SLO', async () => {
   assert.equal(measurements.at(-1)!.name, 'Highest rate with p99 ≤ 10,000 ms');
 });
 
-longTest('two generators with one start time run their rounds together, and their results merge', async (t) => {
+longTest('two load generators with the same --start-at run concurrently, and their results merge', async (t) => {
   const files = ['a', 'b'].map((name) => join(tempDirFor(t), name));
   const start = new Date(Date.now() + 20_000).toISOString();
   const words = `latency --rate 500 -s ${server} ${brief} --seconds 3 --rounds 2 --start-at ${start}`;
@@ -205,12 +205,12 @@ async function roundWith(t: TestContext, fault: () => Promise<void>) {
   return generator.finish();
 }
 
-test('a stall counts in the latency of every record that became due during it', async (t) => {
+test('a broker pause adds to the latency of every record that was scheduled during the pause', async (t) => {
   const { endToEndLatency } = await roundWith(t, async () => {
     process.kill(node.pid, 'SIGSTOP');
     await sleep(500).finally(() => process.kill(node.pid, 'SIGCONT'));
   });
-  // A closed loop would only count the 20 requests in flight.
+  // A closed-loop benchmark would count only the 20 requests in flight.
   const late = Histogram.of(endToEndLatency.filter(([us]) => us > 200_000));
   assert.ok(late.count > 250, `${late.count} records`);
 });
@@ -223,7 +223,7 @@ test('idempotent producers lose and duplicate nothing when the node is killed du
   assert.deepEqual([lost, duplicates, unsent, retriedBatches > 0], [0, 0, 0, true]);
 });
 
-test('a round without acks=all lasts until its records can be read', async (t) => {
+test('a round with acks=0 continues until all its records have been consumed', async (t) => {
   const workload = { ...defaultWorkload, acks: 0, isIdempotent: false, replicas: 1 };
   const plan = { workload, isConcurrent: false, seconds: 0.05 };
   const { replicationSeconds, produce, consume } = await runRound(
@@ -234,7 +234,7 @@ test('a round without acks=all lasts until its records can be read', async (t) =
   assert.ok(replicationSeconds > 0 && consume.records === produce.records);
 });
 
-test('the bench asks before it saturates a cluster with other topics, and leaves them alone', async (t) => {
+test('the bench asks before it saturates a cluster that has other topics, and keeps those topics', async (t) => {
   await client.admin.createTopic({ name: 'orders' });
   t.after(() => client.admin.deleteTopic('orders'));
   await until(async () => (await client.admin.topics()).join() === 'orders');
@@ -295,7 +295,7 @@ test('a node with 20,000 partitions accepts records after a restart and after ki
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test('a three-node cluster loses a node, recovers it and restarts, at each partition count', async () => {
+test('the partition benchmark times broker failure, recovery and shutdown on three nodes', async () => {
   const [counts, more] = byLength(['30', ''], ['30 3000', ' --reassign 10']);
   const { measurements } = await reportOf(`partitions ${counts} --nodes 3 --steps 1 --in-use 9${more}`);
   const figures = summaryOf(measurements.at(-1)!);

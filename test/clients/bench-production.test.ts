@@ -77,7 +77,7 @@ async function targetFor(t: TestContext) {
   return target;
 }
 
-test('a fleet keeps its topics, reaches every partition, uses fetch sessions and commits what it has read', async (t) => {
+test('the fleet workload reuses its topics and fetch sessions, and commits the consumed offsets', async (t) => {
   const target = await targetFor(t);
   const topics = new RoundTopics(target);
   const workload = { ...fleetWorkload({ topics: 2, partitions: 6 }), rate: 200, replicas: 3 };
@@ -95,7 +95,7 @@ test('a fleet keeps its topics, reaches every partition, uses fetch sessions and
   await until(async () => (await admin.admin.groups()).length === 0, 'the groups are deleted');
 });
 
-test('a fleet on the nodes of two installations reports the CPU time and memory of both', async () => {
+test('the fleet benchmark reports broker CPU and memory for both compared installations', async () => {
   const small = '--nodes 1 --topics 1 --partitions 2 --rate 100';
   const { clusters, measurements } = await reportOf(`fleet ${small} --against-home ${root} --names a,b ${brief}`);
   assert.deepEqual(
@@ -106,7 +106,7 @@ test('a fleet on the nodes of two installations reports the CPU time and memory 
     assert.ok(figures['broker CPU cores'] >= 0 && figures['broker memory MB'] > 0);
 });
 
-test('every neighbour load runs, and its failures are reported', async () => {
+test('the neighbours benchmark runs every tenant load, and warns of loads that had no effect', async () => {
   const { measurements, warnings } = await reportOf(`neighbours --intensity 0.05 ${server} ${brief} --seconds 0.1`);
   assert.equal(measurements.length, 8);
   for (const each of measurements.slice(1)) {
@@ -157,7 +157,7 @@ test('the bench asks before it loads a cluster whose other topics are hidden fro
   assert.match(stderr, /may have topics that ACLs hide.*Nothing was measured/s);
 });
 
-test('without Delete permission the bench stops after one partition, which the next run mentions', async () => {
+test('without Delete permission the bench stops early, and the next run reports the leftover topic', async () => {
   const allowed = (await describeAcls(admin))!.find(
     (acl) => acl.resourceType === aclResource.Topic && acl.operation === aclOperation.Delete,
   )!;

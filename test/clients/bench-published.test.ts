@@ -16,7 +16,7 @@ const scaledDown = {
 };
 
 for (const [name, options] of Object.entries(scaledDown)) {
-  test(`the published run ${name} fills its rows`, (t) => {
+  test(`the published benchmark ${name} yields a figure for each of its table rows`, (t) => {
     const to = tempDirFor(t);
     const run = publishedRuns.find((each) => each.name === name)!;
     // The outcome of a rate search depends on the machine's speed, so the search is left out.
@@ -28,7 +28,7 @@ for (const [name, options] of Object.entries(scaledDown)) {
   });
 }
 
-test('a run that fails or leaves no readable result stores nothing, and does not end the renewal', (t) => {
+test('a published benchmark that fails or has no readable result stores nothing and does not throw', (t) => {
   const to = tempDirFor(t);
   for (const command of ['main.ts --only nothing', 'main.ts --workload start --list']) {
     assert.equal(renewRun({ ...publishedRuns[0], command }, { to }, output), false);

@@ -16,7 +16,7 @@ const root = resolve(import.meta.dirname, '../..');
 const shards = (...args: string[]) =>
   runCommand(process.execPath, [join(root, 'bench/main.ts'), 'shards', '--rounds', '1', '--seconds', '0.1', ...args]);
 
-test('two columns are warmed and measured in turn, and leave only their results behind', async (t) => {
+test('two shard counts are benchmarked in turn, and only the results file remains', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -48,7 +48,7 @@ test('two columns are warmed and measured in turn, and leave only their results 
   assert.deepEqual(readdirSync(directory), ['results.jsonl']);
 });
 
-test('kcat reads from a broker that is already running, and nothing is recorded', async (t) => {
+test('the kcat benchmark runs against an external broker without storing results', async (t) => {
   if (!requireKcat(t)) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');

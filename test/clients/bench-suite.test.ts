@@ -52,7 +52,7 @@ test('a tiny run against Millrace and the sink yields result lines, a comparison
   assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*produce batch=10 codec=lz4/);
 });
 
-test('in a tiny run with one of two directories stalling, its producers are delayed but heartbeats are not', async (t) => {
+test('the stall benchmark shows that a stalled log directory delays produces but not heartbeats', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   // Delays caused by the stalls recur in every attempt, whereas machine noise does not.
@@ -130,7 +130,7 @@ test('a tiny run against a Millrace cluster measures load, failover and latency'
   assert.ok(produced > 0 && failedOver > 0, `${produced} records/s, ${failedOver} ms`);
 });
 
-test('groups: commits are accepted, and members of both protocols share the partitions', async (t) => {
+test('the group benchmarks measure offset commits, and rebalances with both protocols', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
@@ -202,7 +202,7 @@ test('an error gives one line and status 2, and a regression gives status 1 on r
   assert.equal((await bench('compare', after, before, '--fail')).code, 0);
 });
 
-test('a renewal stores a report that fills its row, and is skipped the next time', async (t) => {
+test('`bench figures` stores a report for the README, and --go-on skips that benchmark afterwards', async (t) => {
   const directory = tempDirFor(t);
   const words = ['figures', 'start', '--no-peer', '--rounds', '1', '--to', directory, '--disk', directory];
   const { code, stderr } = await bench(...words);

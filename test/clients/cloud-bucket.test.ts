@@ -11,7 +11,7 @@ import { MockAws } from '../support/nodes/mock-aws.ts';
 import { startS3Server } from '../support/nodes/s3-server.ts';
 import { TieredTopic, tieredAtOnce } from '../support/nodes/tiered-topic.ts';
 
-test('a broker tiers with a task role, and an encrypted backup within its tier is restored by copying', async (t) => {
+test('tiered storage and encrypted backups work with the credentials of an ECS task role', async (t) => {
   const s3 = await startS3Server(t);
   if (s3 === null) return;
   t.after(() => s3.stop());

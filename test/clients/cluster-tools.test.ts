@@ -38,7 +38,7 @@ async function describe(cluster: TestCluster, topic: string, id?: number): Promi
   }));
 }
 
-test("Apache Kafka's tools handle topics, the quorum, a stopped broker, elections and reassignments on three nodes", async (t) => {
+test("Apache Kafka's admin tools work against a three-node cluster", async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [1, 2, 3].map((id) => ({ id, of: 'millrace', roles: 'broker,controller' }) as const);
   const cluster = await TestCluster.start(members, t);

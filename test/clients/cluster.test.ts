@@ -28,26 +28,23 @@ test('three nodes behave as one cluster, whichever node a client uses', async (t
   const leader = await leaderOfQuorum(ports[0]!);
   for (const port of ports) assert.equal(await leaderOfQuorum(port), leader);
 
-  await t.test(
-    'a new topic is visible on the creating broker at once and on the others soon, with balanced leaders',
-    async () => {
-      for (const [index, port] of ports.entries()) {
-        const name = `made-by-${ids[index]}`;
-        await createTopic(port, name, 6);
-        const own = (await metadata(port, name)).topics[0]!;
-        assert.equal(own.errorCode, 0, 'the broker that made it knows it');
-        for (const other of ports) {
-          const seen = await eventually(async () => {
-            const [topic] = (await metadata(other, name)).topics;
-            return topic!.errorCode === 0 ? topic : undefined;
-          }, `${name} on ${other}`);
-          assert.equal(seen.topicId, own.topicId);
-          assert.deepEqual(new Set(seen.partitions.map(({ leaderId }) => leaderId)), new Set(ids));
-        }
+  await t.test('a new topic has balanced leaders, and its metadata reaches every broker', async () => {
+    for (const [index, port] of ports.entries()) {
+      const name = `made-by-${ids[index]}`;
+      await createTopic(port, name, 6);
+      const own = (await metadata(port, name)).topics[0]!;
+      assert.equal(own.errorCode, 0, 'the broker that made it knows it');
+      for (const other of ports) {
+        const seen = await eventually(async () => {
+          const [topic] = (await metadata(other, name)).topics;
+          return topic!.errorCode === 0 ? topic : undefined;
+        }, `${name} on ${other}`);
+        assert.equal(seen.topicId, own.topicId);
+        assert.deepEqual(new Set(seen.partitions.map(({ leaderId }) => leaderId)), new Set(ids));
       }
-      assert.equal(await requestTopic(ports[1]!, 'made-by-1', 1), errorCode.TOPIC_ALREADY_EXISTS);
-    },
-  );
+    }
+    assert.equal(await requestTopic(ports[1]!, 'made-by-1', 1), errorCode.TOPIC_ALREADY_EXISTS);
+  });
 
   await t.test('all brokers are advertised, and any of them can be reported as the controller', async () => {
     const controllers = new Set<number>();
@@ -178,7 +175,7 @@ test('the cluster survives a kill of the active controller, which then rejoins',
   await createTopic(cluster.portOf(first), 'again', 1);
 });
 
-test('a stopping broker first gives up its leaderships, and is then no longer advertised', async () => {
+test('a broker is no longer advertised after a controlled shutdown', async () => {
   for (const id of [3, 2]) {
     const left = ids.filter((each) => each < id);
     await cluster.node(id).stop();

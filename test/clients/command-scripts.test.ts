@@ -28,7 +28,7 @@ test('each script prints the Kafka release that it matches', async () => {
   }
 });
 
-test('topics are created, described and altered, and a closed output pipe ends the command quietly', async (t) => {
+test('kafka-topics.sh creates and describes a topic, and exits quietly if its output pipe closes', async (t) => {
   const { bootstrap } = await startMillrace({}, t);
   const server = ['--bootstrap-server', bootstrap];
   const made = await runScript('kafka-topics.sh', [...server, '--create', '--topic', 'wide', '--partitions', '3000']);

@@ -138,7 +138,7 @@ async function untilFewerThan(port: number, count: number): Promise<KeyedRecord[
   }, `fewer than ${count} records are left`);
 }
 
-test("Apache Kafka and Millrace continue cleaning each other's directories", async (t) => {
+test('Apache Kafka and Millrace each resume compacting a log that the other has compacted', async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = join(tempDirFor(t), 'data');
   const node = await startMillrace({ directory: root, properties: quickCleaner }, t);

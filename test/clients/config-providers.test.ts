@@ -32,7 +32,7 @@ function randomTexts(home: string, count: number): string[] {
   return Array.from({ length: count }, () => Array.from({ length: 1 + random.below(4) }, piece).join(''));
 }
 
-test('variables resolve as in Apache Kafka, and are rejected only where it rejects them or leaves them unresolved', async (t) => {
+test('config provider variables resolve as in Apache Kafka, but unresolved variables are rejected', async (t) => {
   if (!requireApacheKafka(t)) return;
   const home = tempDirFor(t);
   const settings = providersIn(home);

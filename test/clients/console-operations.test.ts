@@ -106,7 +106,7 @@ inBrowser(
 );
 
 inBrowser(
-  'a reassignment of kafka-reassign-partitions.sh is shown and cancelled',
+  'a reassignment started by kafka-reassign-partitions.sh is shown and can be cancelled',
   'admin',
   async (page) => {
     const file = join(nodes[0].home, 'plan.json');
@@ -222,7 +222,7 @@ inBrowser('open and hanging transactions are aborted, and their records are mark
   assert.match(await page.locator('.code').innerText(), /"order": \{ … \},\s+"note": "<b>"/);
 });
 
-inBrowser('a queue is set up, and settings are explained and take units', 'admin', async (page) => {
+inBrowser('the console configures a queue, explains configs and accepts values with units', 'admin', async (page) => {
   await page.goto('#/groups');
   await page.getByLabel('Group name').fill('mailers');
   await click(page, 'Configure');
@@ -438,7 +438,7 @@ inBrowser(
   longTest,
 );
 
-longTest('a command finishes the reassignment of a console whose node was stopped', async () => {
+longTest('`balance run` finishes a reassignment that the console started before its node restarted', async () => {
   const [{ replicas }] = await partitionsOf('orders');
   const partitions = [{ topic: 'orders', partition: 0, replicas: [replicas[0] === 2 ? 3 : 2] }];
   assert.equal((await ask('admin', 'POST reassignments', { throttle: 1000, sample: 0, partitions })).status, 200);

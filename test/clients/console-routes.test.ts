@@ -78,7 +78,7 @@ test('records with the same timestamp are found in the order of their offsets', 
   assert.deepEqual(found.map(fieldOf('offset')), [7, 407, 807, 1207, 1607]);
 });
 
-test('a record comes with its bytes and its Protobuf message, so that it can be written again', async () => {
+test("the console returns a record's raw bytes and Protobuf message indexes on request", async () => {
   const schema = 'syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }';
   const key = { type: 'STRING', data: '{"id": 2970}' };
   await sendRequest(`${v3}/topics/again/records`, {
@@ -100,7 +100,7 @@ test('the proxy rejects a value that does not match its JSON Schema', async () =
   });
 });
 
-test('records in tiered storage are shown, and the topics of the tier and the registry are internal', async () => {
+test('the console counts tiered records, and treats __remote_log_metadata and _schemas as internal', async () => {
   const configs = { ...tieredAtOnce, 'segment.ms': '1' };
   await client.admin.createTopic({ name: 'tiered', partitions: 1, configs });
   await eventually(async () => {
@@ -122,7 +122,7 @@ test('records in tiered storage are shown, and the topics of the tier and the re
   }
 });
 
-test('reassignments are listed at their route and at its deprecated alias', async () => {
+test('the console lists reassignments at /reassignments and at the deprecated /moves', async () => {
   for (const path of ['/console/api/reassignments', '/console/api/moves'])
     assert.deepEqual(await sendRequest(path), []);
 });

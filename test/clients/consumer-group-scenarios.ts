@@ -373,11 +373,11 @@ export function assignment(topic: string, partitions: readonly number[]): Uint8A
 }
 
 export const consumerGroupScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
-  'a consumer alone': singleMember,
+  'a single consumer': singleMember,
   'consumers together': severalMembers,
-  'consumers with instance ids': staticMembers,
-  'faults of consumers': invalidRequests,
+  'static consumers': staticMembers,
+  'invalid consumer requests': invalidRequests,
   'groups that consumers take over': successors,
-  'a consumer of which nothing is heard': memberTimeouts,
+  'consumer timeouts': memberTimeouts,
   'members of both protocols': mixed,
 };

@@ -7,7 +7,7 @@ import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetc
 import { commitOf, type RecordingClient, states } from '../support/apache/group-listener.ts';
 import { assignment, ClassicMember, describeGroup, Member, membersOf } from './consumer-group-scenarios.ts';
 
-/** With a pause between assignments, a member that joins soon after another waits for its partitions. */
+/** With an assignment interval, a member that joins soon after another waits for its partitions. */
 async function pauses(node: RecordingClient): Promise<void> {
   const group = 'consumer pauses';
   const [one, two, three] = membersOf(node, group);
@@ -150,7 +150,7 @@ async function changers(node: RecordingClient): Promise<void> {
 }
 
 export const consumerScenarioScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
-  'consumers with pauses between assignments': pauses,
+  'consumers with an assignment interval': pauses,
   'consumers with regular expressions': patterns,
   'consumers in transactions': transactions,
   'consumers that change their protocol': changers,

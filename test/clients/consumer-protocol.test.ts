@@ -84,7 +84,7 @@ test('librdkafka: members share the partitions, and regular expressions are reso
   await until(async () => (await partitionsOf('rd')).join() === '4', 'the other has all');
 });
 
-test("Java's consumer: a regular expression also finds new topics, and an invalid one is refused", async (t) => {
+test("Java's consumer: a pattern subscription picks up new topics, and an invalid pattern fails", async (t) => {
   if (!requireApacheKafka(t)) return;
   const program = javaProgram(join(support, 'apache/java/PatternConsumer.java'), apacheKafkaClasspath()!);
   await client.admin.createTopic({ name: 'java-one', partitions: 4 });

@@ -131,7 +131,7 @@ async function registerBroker(brokerId: number, clusterId: string): Promise<bigi
   return response.brokerEpoch;
 }
 
-test("every API of the controller's listener responds to requests with empty arrays at each level", async () => {
+test('every controller API responds to requests with empty arrays at any nesting level', async () => {
   const topics = [{ name: 'sparse', numPartitions: 1, replicationFactor: 1 }];
   const created = await sendRequest<CreateTopicsResponse>(apiKey.CreateTopics, 7, { topics, timeoutMs: 10_000 });
   const { clusterId } = await sendRequest<DescribeClusterResponse>(apiKey.DescribeCluster, 2, { endpointType: 2 });

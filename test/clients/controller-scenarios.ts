@@ -20,7 +20,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.register(12, { directories: [uuidOf('directory', 11)] });
   },
 
-  'a registration lasts while its session does': async (scenario) => {
+  'a registration cannot be replaced while its session is active': async (scenario) => {
     await scenario.register(11);
     await scenario.register(11, { incarnation: 1 });
     await scenario.heartbeat(11, { stale: true });
@@ -31,7 +31,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(12);
   },
 
-  'leaders move when brokers are fenced, and come back': async (scenario) => {
+  'leadership changes as brokers are fenced and unfenced': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [
       [11, 12, 13],
@@ -45,7 +45,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(11);
   },
 
-  'a replica that leaves below min.insync.replicas stays eligible': async (scenario) => {
+  'a replica joins the ELR if the ISR shrinks below min.insync.replicas': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12, 13]], elrTopic);
     await scenario.heartbeat(13, { wantFence: true });
@@ -111,7 +111,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(13, { wantShutDown: true, wantFence: true });
   },
 
-  'a directory is lost, others are cordoned': async (scenario) => {
+  'a broker reports offline and cordoned directories': async (scenario) => {
     const [a, b] = [uuidOf('a', 11), uuidOf('b', 11)];
     await scenario.register(11, { directories: [a, b] });
     await scenario.heartbeat(11);
@@ -123,7 +123,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(11, { offline: [uuidOf('c', 11)] });
   },
 
-  'a broker whose directories are all cordoned': async (scenario) => {
+  'a broker with only cordoned directories gets no new replicas': async (scenario) => {
     await scenario.start(11, 12);
     await scenario.heartbeat(11, { cordoned: [uuidOf('directory', 11)] });
     await scenario.createTopic('t', [[11, 12]]);
@@ -197,7 +197,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.alterPartition(12, [{ ...t, partitionEpoch: 3, isr: [12, 11] }]);
   },
 
-  'where a topic allows it a leader is elected uncleanly at once': async (scenario) => {
+  'an unclean election happens immediately if the topic enables it': async (scenario) => {
     await scenario.start(11, 12, 13);
     await scenario.createTopic('t', [[11, 12, 13]], { 'unclean.leader.election.enable': 'true' });
     await scenario.createTopic('u', [[11, 12]], { ...elrTopic, 'unclean.leader.election.enable': 'true' });
@@ -254,7 +254,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.reassign('t', 0, null, false);
   },
 
-  'a reassignment is replaced by another, of as many replicas': async (scenario) => {
+  'a reassignment is replaced while replication factor changes are disallowed': async (scenario) => {
     await scenario.start(11, 12, 13, 14);
     await scenario.createTopic('t', [[11, 12]]);
     await scenario.reassign('t', 0, [11, 12, 13]);
@@ -266,7 +266,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.listReassignments(null);
   },
 
-  'a reassignment completes while a retained replica is down, unless the count shrinks': async (scenario) => {
+  'a reassignment completes with a retained replica down, unless it removes replicas overall': async (scenario) => {
     await scenario.start(11, 12, 13, 14);
     await scenario.createTopic('t', [
       [11, 12, 13],
@@ -337,7 +337,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     await scenario.heartbeat(11);
   },
 
-  'partitions are added, replicas are placed': async (scenario) => {
+  'replica assignments are validated for new partitions and topics': async (scenario) => {
     await scenario.start(11, 12);
     await scenario.createTopic('t', [[11, 12]]);
     await scenario.grow('t', 3, [
@@ -391,7 +391,7 @@ export const controllerScenarios: Readonly<Record<string, Scenario>> = {
     for (const name of ['', '11']) await configure(name, 'num.replica.fetchers', '8', true);
   },
 
-  'min.insync.replicas changes under eligible leaders': async (scenario) => {
+  'changing min.insync.replicas clears the ELR': async (scenario) => {
     // Apache Kafka's controller fails to clear an index for these brokers, and mishandles them from then on.
     await scenario.start(21, 22);
     await scenario.createTopic('t', [[21, 22]], elrTopic);

@@ -139,7 +139,7 @@ test('dead letters for the same offset of a recreated topic are listed, replayed
   assert.match(await millrace('group why jobs'), /Z +share +\d/);
 });
 
-test('a replayed record that fails at its old offset is a new dead letter, even after its source has lost it', async () => {
+test('a replayed record that fails again at the same offset of a recreated topic is a new dead letter', async () => {
   await createQueue('equal');
   await reject('equal', 'ping');
   await recreate('equal');
@@ -182,7 +182,7 @@ async function writeOldNote(name: string): Promise<void> {
   await producer.send({ topic: '_millrace_replays', key: await oldNoteKey(name), value: name });
 }
 
-test("an older release's replay note covers only the replayed dead letter, not others for the same offset", async () => {
+test('a replay note from an older release marks only the dead letter that was replayed', async () => {
   await createQueue('noted');
   await reject('noted', 'replayed');
   await writeDeadLetter('dlq.noted', { topic: 'noted', group: 'noted' }, 'hidden');
@@ -213,7 +213,7 @@ test('replay notes still apply to a dead-letter topic restored with a new ID, bu
     await recreate(`dlq.${name}`, takesLetters);
     await writeDeadLetter(`dlq.${name}`, { topic: name, group: name }, 'sent');
     assert.deepEqual(await replayedIn(`dlq.${name}`), [false]);
-    // As a restore does, this keeps the offset and the timestamp.
+    // Simulate a restore, which keeps the offset and the timestamp.
     await recreate(`dlq.${name}`, takesLetters);
     await producer.send(letter!);
     const [{ replayed, alreadyReplayed }] = await rowsOf(`dlq replay dlq.${name} --all`);
@@ -222,7 +222,7 @@ test('replay notes still apply to a dead-letter topic restored with a new ID, bu
   }
 });
 
-test('a replay rejects and names the targets of forged dead letters, and sends the genuine one', async () => {
+test('a replay skips and reports forged dead letters, and sends only the genuine record', async () => {
   await createQueue('team');
   await createQueue('payments');
   await create('payments.retry', { 'millrace.retry.pauses.ms': '1', [nameKey]: 'dlq.payments' });
@@ -290,7 +290,7 @@ test('a user with only Read on a topic cannot write to it through a replay', asy
   await millrace('dlq replay dlq.prices --all');
 });
 
-test('write ACLs on the dead-letter topic and the target are compared by pattern, host and denial', () => {
+test('ACL comparison finds users who can write to a dead-letter topic but not to its target', () => {
   const forger = (...rules: ReturnType<typeof rule>[]) => forgerAmong(rules, 'dlq.a', 'a');
   const [everyone, prefixed] = [{ principal: 'User:*' }, { patternType: aclPattern.prefixed }];
   const denial = rule('Write', 'a', { permissionType: aclPermission.deny });
@@ -303,7 +303,7 @@ test('write ACLs on the dead-letter topic and the target are compared by pattern
   assert.equal(forger(rule('Write', 'dlq.a'), rule('Write', 'a', { host: '10.0.0.1' })), 'User:alice');
 });
 
-test('a dead letter that its target rejects is reported, and the others are sent once, compressed', async () => {
+test('a replay reports dead letters that the target topic rejects, and sends the rest exactly once', async () => {
   await createQueue('sizes', { configs: { 'max.message.bytes': '20000' } });
   await startGroup('sizes');
   const large = 'x'.repeat(1_500_000);

@@ -1,5 +1,5 @@
 /**
- * Our controller handles a broker with very many partitions in parts, and tells the caller to retry. Apache Kafka's
+ * Our controller handles a broker with very many partitions in batches, and tells the caller to retry. Apache Kafka's
  * brokers and admin clients retry until it is done, although their own controller never does this.
  */
 import assert from 'node:assert/strict';
@@ -19,7 +19,7 @@ after(() => tools.close());
 
 const partitions = 14;
 
-test("Apache Kafka's brokers and tools retry until all parts of a decision are done", async (t) => {
+test("Apache Kafka's brokers and tools retry while the controller applies a large change in batches", async (t) => {
   if (!requireApacheKafka(t)) return;
   const program = join(import.meta.dirname, './small-parts-node.ts');
   const [metricsPort] = await freePorts(1);

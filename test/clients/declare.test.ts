@@ -107,7 +107,7 @@ test('a password is written only if it has changed', async () => {
   assert.deepEqual(await applied(manual), []);
 });
 
-test('a topic gets partitions, replicas and settings in any spelling', async () => {
+test('apply changes partitions, replicas and configs once, even for non-canonical config values', async () => {
   const topic = (fields: string) => `topics: {orders: {${fields}}}`;
   const spelt =
     'min.cleanable.dirty.ratio: 0, cleanup.policy: "compact, delete", preallocate: FALSE, segment.ms: +0900000';
@@ -137,7 +137,7 @@ test('nothing is changed if the cluster rejects any of the changes', async () =>
   assert.equal(await exported(), before);
 });
 
-test('pruning asks first and affects only the given kinds, and an export restores everything', async () => {
+test('--prune deletes only the declared resource types after confirmation, and an export restores them', async () => {
   const histories = `
 schemas:
   a-user:
@@ -223,7 +223,7 @@ test('files that may be incomplete need confirmation before pruning', async () =
   assert.match(await exported(), /narrow/);
 });
 
-test('a rejected config is reported with its line, secrets are hidden, and likely mistakes get a note', async () => {
+test('apply reports invalid configs and likely typos without revealing secrets', async () => {
   process.env.NO_NUMBER = 'hunter2';
   const listener = 'listener.name.plaintext.plain.sasl.jaas.config';
   const cases: [string, RegExp][] = [

@@ -14,7 +14,7 @@ import { until } from '../support/nodes/until.ts';
 
 const [ours, apache] = [1, 2];
 
-test('an Apache Kafka follower has identical bytes, even after log recovery (long runs only)', async (t) => {
+test('an Apache Kafka follower replicates delayed records byte for byte', async (t) => {
   if (!requireApacheKafka(t)) return;
   const members = [{ id: ours }, { id: apache, of: 'apache', roles: 'broker' }] as const;
   const cluster = await TestCluster.start(members, t);

@@ -137,7 +137,7 @@ const afterMs = (ms: number) => [{ key: 'millrace.deliver-after', value: Buffer.
 const endOf = async (topic: string) => (await client.admin.offsets([{ topic, partition: 0, at: 'latest' }]))[0]!.offset;
 const committedBy = async (group: string) => (await groupOffsets(client, group))[0]?.offset;
 
-test('kcat sends delays in compressed batches, skips many hidden batches, and commits the end offset', async (t) => {
+test('kcat produces delayed records, and consumes past pending records to the end offset', async (t) => {
   if (!requireKcat(t)) return;
   await client.admin.createTopic({ name: 'kcat', partitions: 1, configs: delayed });
   const send = (input: string, ...flags: string[]) =>
@@ -157,7 +157,7 @@ test('kcat sends delays in compressed batches, skips many hidden batches, and co
   assert.equal(await committedBy('of-kcat'), 27);
 });
 
-test('kafkajs gets the plain records of a mixed batch at once, the others when due, and reaches the end', async (t) => {
+test('kafkajs receives the undelayed records of a batch immediately, and delayed records when due', async (t) => {
   await client.admin.createTopic({ name: 'js', partitions: 1, configs: delayed });
   const settings = { brokers: [node.bootstrap], connectionTimeout: waitTimeoutMs, retry: { retries: 100 } };
   const kafka = new kafkajs.Kafka({ ...settings, logLevel: kafkajs.logLevel.NOTHING });
@@ -198,7 +198,7 @@ test('a transactional delayed record is delivered on commit, and never on abort'
   assert.deepEqual([textOf(first!.value), first!.offset, await endOf('txn')], ['committed', 4, 5]);
 });
 
-test('a failed record is retried after each backoff, waits for its dead-letter topic, and is replayed', async () => {
+test('a failed record is retried after each backoff, then dead-lettered, and can be replayed', async () => {
   await client.admin.createTopic({ name: 'orders', partitions: 1 });
   const configs = { 'millrace.retry.pauses.ms': '20,20', 'errors.deadletterqueue.topic.name': 'dlq.billing' };
   const wrong = { name: 'billing.retry', configs: { 'millrace.retry.pauses.ms': '1s' } };

@@ -91,10 +91,10 @@ const byApi = Map.groupBy([...differentialCases, ...severalFaults], ({ key }) =>
   const [name] = Object.entries(apiKey).find(([, value]) => value === key)!;
   return name;
 });
-byApi.set('What changes topics, in this order', [...changingCases]);
+byApi.set('Produce and DeleteRecords in sequence', [...changingCases]);
 
 for (const [name, cases] of byApi) {
-  test(`${name}: the same responses to ${cases.length} requests`, async (t) => {
+  test(`${name}: the responses to ${cases.length} requests match Apache Kafka's`, async (t) => {
     const both = brokersFor(t);
     if (both === null) return;
     const { theirs, ours } = both;
@@ -233,7 +233,7 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
   return results;
 }
 
-test('with small limits, both brokers return batches for the same partitions, and neither waits longer', async (t) => {
+test('a fetch with small byte limits returns the same partitions as in Apache Kafka, and no later', async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const { theirs, ours } = both;

@@ -51,7 +51,7 @@ const listOffsetsCases = [
     listOffsets(`time ${time}`, [{ name: 'a', partitions: [at(0, time), at(1, time)] }]),
   ),
   listOffsets('twice', [{ name: 'a', partitions: [at(0, -1n), at(0, -2n), at(1, -1n)] }]),
-  listOffsets('twice over two topics', [
+  listOffsets('a duplicate partition in a duplicate topic', [
     { name: 'a', partitions: [at(0, -1n)] },
     { name: 'a', partitions: [at(0, -1n), at(1, -2n)] },
   ]),
@@ -63,7 +63,7 @@ const listOffsetsCases = [
   ]),
   listOffsets('epochs', [{ name: 'a', partitions: [at(0, -1n, 0), at(1, -1n, 5)] }]),
   listOffsets('committed', [{ name: 'a', partitions: [at(0, -1n), at(1, -3n)] }], { isolationLevel: 1 }),
-  listOffsets('odd isolation', [{ name: 'a', partitions: [at(0, -1n)] }], { isolationLevel: 7 }),
+  listOffsets('invalid isolation level', [{ name: 'a', partitions: [at(0, -1n)] }], { isolationLevel: 7 }),
 ];
 
 const epochCases = versions('OffsetForLeaderEpoch', apiKey.OffsetForLeaderEpoch, 2, 4, () => ({
@@ -93,19 +93,19 @@ const metadataNames = [
 ];
 const withoutAutoCreation = (version: number) => (version >= 4 ? { allowAutoTopicCreation: false } : {});
 const metadataCases = [
-  ...versions('Metadata of a', apiKey.Metadata, 0, 13, (version) => ({
+  ...versions('Metadata of one topic', apiKey.Metadata, 0, 13, (version) => ({
     topics: [{ name: 'a' }],
     ...withoutAutoCreation(version),
   })),
-  ...versions('Metadata of names', apiKey.Metadata, 4, 13, (version) => ({
+  ...versions('Metadata of unknown, invalid and duplicate names', apiKey.Metadata, 4, 13, (version) => ({
     topics: metadataNames,
     ...withoutAutoCreation(version),
   })),
-  ...versions('Metadata of nothing', apiKey.Metadata, 0, 13, (version) => ({
+  ...versions('Metadata with an empty topic list', apiKey.Metadata, 0, 13, (version) => ({
     topics: [],
     ...withoutAutoCreation(version),
   })),
-  ...versions('Metadata of all', apiKey.Metadata, 1, 13, (version) => ({
+  ...versions('Metadata of all topics', apiKey.Metadata, 1, 13, (version) => ({
     topics: null,
     ...withoutAutoCreation(version),
   })),
@@ -117,7 +117,7 @@ const metadataCases = [
     topics: [{ name: '__transaction_state' }, { name: '__cluster_metadata' }, { name: '__share_group_state' }],
     ...withoutAutoCreation(12),
   }),
-  ...versions('Metadata with operations', apiKey.Metadata, 8, 10, () => ({
+  ...versions('Metadata with authorized operations', apiKey.Metadata, 8, 10, () => ({
     topics: [{ name: 'a' }],
     includeClusterAuthorizedOperations: true,
     includeTopicAuthorizedOperations: true,
@@ -141,14 +141,14 @@ const page = (label: string, names: string[], limit: number, cursor: [string, nu
 const topicPartitionCases = [
   ...[-1, 0, 1, 2, 3, 4, 5, 6, 2000].map((limit) => page(`limit ${limit}`, [], limit)),
   page('cursor in a topic', [], 3, ['a', 2]),
-  page('cursor behind a topic', [], 3, ['a', 30]),
+  page('cursor after the last partition of a topic', [], 3, ['a', 30]),
   page('cursor between topics', [], 3, ['aa', 1]),
-  page('cursor behind all', [], 3, ['zz', 1]),
+  page('cursor after all topics', [], 3, ['zz', 1]),
   page('cursor before all partitions', [], 3, ['a', -1]),
   page('names', ['b', 'nope', 'a', 'b', 'bad name'], 20),
   page('names and a limit', ['b', 'c'], 2),
   page('names and a cursor', ['b', 'a'], 3, ['b', 1]),
-  page('names without the cursor', ['b'], 3, ['a', 2]),
+  page('names that exclude the cursor topic', ['b'], 3, ['a', 2]),
   page('an empty name', ['b', ''], 3),
 ];
 
@@ -176,9 +176,9 @@ const configCases = [
 ];
 
 const logDirectoryCases = [
-  ...versions('DescribeLogDirs of all', apiKey.DescribeLogDirs, 1, 5, () => ({ topics: null })),
-  singleCase('DescribeLogDirs of nothing', apiKey.DescribeLogDirs, 5, { topics: [] }),
-  singleCase('DescribeLogDirs of some', apiKey.DescribeLogDirs, 5, {
+  ...versions('DescribeLogDirs of all topics', apiKey.DescribeLogDirs, 1, 5, () => ({ topics: null })),
+  singleCase('DescribeLogDirs with an empty topic list', apiKey.DescribeLogDirs, 5, { topics: [] }),
+  singleCase('DescribeLogDirs of selected partitions', apiKey.DescribeLogDirs, 5, {
     topics: [
       { topic: 'a', partitions: [0, 9] },
       { topic: 'nope', partitions: [0] },
@@ -265,7 +265,7 @@ const fetchCases = [
   fetch('of an unknown session, final', 12, [], { sessionId: 5, sessionEpoch: -1 }),
   fetch('of session 0', 12, [], { sessionId: 0, sessionEpoch: 3 }),
   fetch('by a replica', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n)] }], { replicaId: 5 }),
-  fetch('of few bytes', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n, { partitionMaxBytes: 1 })] }], {
+  fetch('with a one-byte limit', 12, [{ topic: 'a', partitions: [fetchPartition(0, 0n, { partitionMaxBytes: 1 })] }], {
     maxBytes: 1,
   }),
   fetch('with negative limits', 12, [{ topic: 'a', partitions: [fetchPartition(2, 0n)] }], {
@@ -296,9 +296,9 @@ const produceCases = [
   produce('acks=2 to an unknown id', 13, { topicId: unknownId }, oneRecord, { acks: 2 }),
   produce('unknown topic', 9, { name: 'nope' }, oneRecord),
   produce('unknown id', 13, { topicId: unknownId }, oneRecord),
-  produce('impossible name', 9, { name: 'bad name' }, oneRecord),
+  produce('invalid topic name', 9, { name: 'bad name' }, oneRecord),
   produce('broken checksum', 9, { name: 'a' }, broken),
-  produce('no key where records are compacted', 9, { name: 'b' }, oneRecord),
+  produce('no key in a compacted topic', 9, { name: 'b' }, oneRecord),
   produce('two batches', 9, { name: 'a' }, Buffer.concat([oneRecord, oneRecord])),
   produce('no records', 9, { name: 'a' }, new Uint8Array(0)),
   singleCase('Produce: unknown partition', apiKey.Produce, 9, {
@@ -314,7 +314,7 @@ const produceCases = [
       },
     ],
   }),
-  singleCase('Produce: nothing', apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [] }),
+  singleCase('Produce: no topics', apiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [] }),
   listOffsets('after producing', [{ name: 'a', partitions: [at(0, -1n), at(0, 2_000n)] }]),
 ];
 
@@ -333,7 +333,7 @@ const deleteCases = [
     { name: 'b', partitions: [{ partitionIndex: 0, offset: 0n }] },
     { name: 'nope', partitions: [{ partitionIndex: 0, offset: 0n }] },
   ]),
-  deletion('named twice', [
+  deletion('duplicate partition', [
     {
       name: 'a',
       partitions: [
@@ -350,7 +350,7 @@ const deleteCases = [
   listOffsets('after a deletion', [{ name: 'a', partitions: [at(0, -2n), at(1, -2n)] }]),
   fetch('below the start', 12, [{ topic: 'a', partitions: [fetchPartition(0, 1n)] }]),
   deletion('all', [{ name: 'a', partitions: [{ partitionIndex: 0, offset: -1n }] }]),
-  listOffsets('after all was deleted', [{ name: 'a', partitions: [at(0, -2n), at(1, -1n), at(2, -3n)] }]),
+  listOffsets('after all records were deleted', [{ name: 'a', partitions: [at(0, -2n), at(1, -1n), at(2, -3n)] }]),
 ];
 
 export const differentialCases: readonly DifferentialCase[] = [

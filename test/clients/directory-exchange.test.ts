@@ -38,7 +38,7 @@ for (const [release, level] of [
   ['newest', '4.4-IV2'],
   ['previous', '4.3-IV0'],
 ] as const) {
-  test(`Millrace serves an Apache Kafka directory at ${level} and keeps its level, and Apache Kafka serves ours`, async (t) => {
+  test(`Apache Kafka and Millrace serve each other's data directories at ${level}`, async (t) => {
     if (requireApacheKafka(t, release)) await exchangeDirectory(t, release, level);
   });
 }

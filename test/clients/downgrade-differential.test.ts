@@ -76,7 +76,7 @@ const t = { topic: 't', leaderEpoch: 0 };
 
 /** The order matters, because each scenario starts at the feature levels that the previous one left. */
 const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerScenario) => Promise<void>>> = {
-  'from every metadata.version to those before it': async (levels) => {
+  'from every metadata.version to each earlier version': async (levels) => {
     for (const level of metadataLevels.filter((each) => each < latestMetadataVersion)) {
       await levels.update(upgrade, false, ['metadata.version', level]);
       await levels.tryAll({ name: 'metadata.version', levels: metadataLevels.filter((each) => each <= level + 1) });
@@ -114,7 +114,7 @@ const scenarios: Readonly<Record<string, (levels: Levels, scenario: ControllerSc
     await scenario.heartbeat(12);
     await scenario.describe('t');
   },
-  'from the newest': async (levels) => {
+  'from the latest metadata.version': async (levels) => {
     await levels.update(upgrade, false, ['metadata.version', latestMetadataVersion]);
     await levels.tryAll({ name: 'metadata.version', levels: metadataLevels });
     await levels.update(upgrade, false, ['kraft.version', 1]);

@@ -37,9 +37,9 @@ async function started(way: string): Promise<{ child: ChildProcess; nodePid: num
 }
 
 const ways = [
-  { way: 'none', title: 'an end without a stop', status: 0 },
+  { way: 'none', title: 'a normal exit without stop()', status: 0 },
   { way: 'exit', title: 'process.exit', status: 7 },
-  { way: 'throw', title: 'an error that nothing catches', status: 1 },
+  { way: 'throw', title: 'an uncaught exception', status: 1 },
   { way: 'wait', title: 'SIGKILL of its process group', status: null },
 ] as const;
 
@@ -54,7 +54,7 @@ test('nothing is left behind after a `using` block', async () => {
 });
 
 for (const { way, title, status } of ways) {
-  test(`nothing is left after ${title}`, async () => {
+  test(`no process or directory is left after ${title}`, async () => {
     const { child, nodePid } = await started(way);
     if (way === 'wait') {
       assert.deepEqual([isAlive(nodePid), homesOf(child.pid!).length], [true, 1]);

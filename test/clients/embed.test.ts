@@ -112,7 +112,7 @@ test('a cluster survives the loss of one node', async () => {
   assert.deepEqual(values(await cluster.read('orders')), ['a', 'b', 'c', 'd']);
 });
 
-test("a controller's port is reserved once chosen, so that no broker can get it", async (t) => {
+test("a controller's port is reserved as soon as it is chosen, so no broker can bind it", async (t) => {
   if (findProgram('python3') === null) return void skipForWant(t, 'python3');
   const node = new NodeProcess();
   try {

@@ -159,7 +159,7 @@ async function assertAsModelled(): Promise<void> {
   await until(async () => (await total('millrace_delayed_records')) === waitingCount, `${waitingCount} records wait`);
 }
 
-test('declared topics delay, retry, tier and compact records, including transactional ones, and then sleep', async () => {
+test('delayed delivery, retries, tiering, compaction and transactions work together', async () => {
   await millrace.run(`apply ${file}`);
   await write(12);
   for (const topic of sources) for (const isCommitted of [true, false]) await writeTransaction(topic, isCommitted);
@@ -183,7 +183,7 @@ test('a concurrent drain, backup and produce load neither lose nor duplicate rec
   assert.match(await millrace.run(`apply ${file} --prune --dry-run`), /The cluster is as declared/);
 });
 
-test('a restore recovers delivered and still delayed records, and the topics can be balanced', async () => {
+test('a restore recovers both delivered and pending delayed records, and balancing preserves them', async () => {
   await millrace.run(`backup create --to ${backups}`);
   for (const topic of names) await client.admin.deleteTopic(topic);
   await cluster.informed();
@@ -193,7 +193,7 @@ test('a restore recovers delivered and still delayed records, and the topics can
   await assertAsModelled();
 });
 
-test('apply does not open or change a topic during its restore, and export refuses', async () => {
+test('apply leaves a topic unchanged during its restore, and export fails', async () => {
   const resource = { type: resourceType.topic, name: sources[1]! };
   await alterConfigs(client, resource, {
     set: new Map([

@@ -43,7 +43,7 @@ test('franz-go copies records in transactions, and aborts some of them', async (
   assert.deepEqual(await committed(broker, 'target'), numbers);
 });
 
-longTest('readers see no transaction that sarama aborts', async (t) => {
+longTest('read_committed consumers see no records of transactions that sarama aborts', async (t) => {
   if (findProgram('go') === null) return void skipForWant(t, 'Go');
   await using broker = await startBroker({ topics: ['target'] });
   await run(t, 'sarama', [broker.address, 'target', String(numbers.length)]);

@@ -117,7 +117,7 @@ test('kcat joins a group, commits, and resumes at the committed offsets', async 
   assert.deepEqual((await consume()).sort(), values(50, 'b').sort());
 });
 
-test('kcat: static members and cooperative rebalances', async (t) => {
+test('kcat supports static membership and cooperative rebalancing', async (t) => {
   if (!requireKcat(t)) return;
   const node = await startMillrace({ properties }, t);
   await produce(t, node, 'all', values(100, 'a'));

@@ -389,13 +389,13 @@ async function oldVersions(node: RecordingClient): Promise<void> {
 }
 
 export const groupScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
-  'where coordinators are': coordinators,
-  'a member by itself': singleMember,
+  'coordinator lookup': coordinators,
+  'a single classic member': singleMember,
   'two members': severalMembers,
-  'members with instance ids': staticMembers,
-  'a group of offsets': offsetsOnly,
+  'static classic members': staticMembers,
+  'a group with offsets but no members': offsetsOnly,
   'old versions': oldVersions,
   'a full group': fullGroup,
-  'instances in the middle of rebalances': instancesInRebalance,
-  'members of whom nothing is heard': memberTimeouts,
+  'static members during rebalances': instancesInRebalance,
+  'classic member timeouts': memberTimeouts,
 };

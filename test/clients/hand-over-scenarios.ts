@@ -98,9 +98,9 @@ async function changedSubscription(node: RecordingClient): Promise<void> {
 }
 
 export const handOverScenarios: Readonly<Record<string, (node: RecordingClient) => Promise<void>>> = {
-  'a partition that comes back while it is given up': returnedPartition,
-  'partitions that must be given up while others are': furtherRevocation,
-  'a member that restarts while it gives partitions up': restarted,
+  'a partition that is assigned back during its revocation': returnedPartition,
+  'a second revocation during a pending revocation': furtherRevocation,
+  'a member that restarts during a revocation': restarted,
   'commits across a rebalance of a migrating group': lateCommits,
   'a subscription that changes between two assignments': changedSubscription,
 };

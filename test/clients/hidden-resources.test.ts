@@ -85,7 +85,7 @@ test('a list is complete with a wildcard ACL, unless a DENY makes an exception',
   }
 });
 
-test('commands report hidden resources, and do not stop a broker that hidden partitions depend on', async () => {
+test("commands warn that ACLs may hide resources, and do not stop a hidden partition's only replica", async () => {
   for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
     assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
@@ -118,7 +118,7 @@ inBrowser('an encrypted backup is listed with its age', 'admin', async (page) =>
   await checkPage(page, 'encrypted');
 });
 
-test('a plan counts changes of leader, and warns of fewer replicas', async () => {
+test('a reassignment plan counts leader changes, and warns of a lower replication factor', async () => {
   const partitions = [{ topic: 'orders', partition: 0, replicas: [3] }];
   const { body } = await ask('admin', 'POST reassignments/plan', { throttle: 1e6, sample: 0, partitions });
   assert.match(body.summary, /1 change of leader/);
@@ -189,7 +189,7 @@ inBrowser('Abort needs Write on the transactional ID, and the check fences no pr
   assert.deepEqual(await describeTransaction(client, 'checkout'), before);
 });
 
-inBrowser('a replay needs Write on its transactional ID and on the topic of replays', 'limited', async (page) => {
+inBrowser('a replay needs Write on its transactional ID and on _millrace_replays', 'limited', async (page) => {
   const configs = { [enableKey]: 'true' };
   await client.admin.createTopic({ name: 'dlq.orders', partitions: 1, replicationFactor: 3, configs });
   const reading = [acl('limited', 'All', 'Topic', 'dlq.orders'), acl('limited', 'Read', 'Topic', replaysTopic)];
@@ -203,7 +203,7 @@ inBrowser('a replay needs Write on its transactional ID and on the topic of repl
   await page.getByText(`You need Write on topic ${replaysTopic}`).waitFor();
 });
 
-test('commands report a broker that is down, and draw no conclusions about the resources it coordinated', async () => {
+test('commands report a broker that is down, and treat its groups and transactions as unknown', async () => {
   await using producer = client.producer();
   await producer.send({ topic: 'split', partition: 0, value: 'still here' });
   await nodes[2].kill();

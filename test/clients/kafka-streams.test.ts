@@ -90,7 +90,7 @@ const streamsGroupProperties = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
 };
 
-test('in a streams group a store warms up on a second instance, and words are counted once when one is killed', async (t) => {
+test('with the streams protocol, tasks warm up on a new instance and counts stay exact after a kill', async (t) => {
   const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
   if (classpath === null) return;
   const topics = { lines: { partitions: 2 }, counts: { partitions: 2 } };

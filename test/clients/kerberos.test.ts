@@ -140,7 +140,7 @@ suite('clients', () => {
     assert.equal(stdout, 'orders\n', stderr);
   });
 
-  withKdc("an IP address and Java's JAAS forms work in both kafka-topics.sh, with the same files", async (t) => {
+  withKdc("kafka-topics.sh accepts an IP address and the same JAAS files as Apache Kafka's", async (t) => {
     if (!requireApacheKafka(t)) return;
     const defaults = readFileSync(process.env.KRB5_CONFIG!, 'utf8').replace(
       'dns_canonicalize_hostname = false',
@@ -190,7 +190,7 @@ suite('clients', () => {
     await assert.rejects(login(kdc.keytabOf('admin')), /admin.keytab cannot be read or has no key for alice/);
   });
 
-  withKdc("a service that the KDC knows only by MIT's name for it is still found", async () => {
+  withKdc('a service principal is found under the host name that MIT Kerberos derives', async () => {
     kdc.add('numeric/127.0.0.1');
     const credentials = { kind: 'keytab', principal: 'alice', keytab: kdc.keytabOf('alice') } as const;
     const { message } = await kerberos.initiate(credentials, 'numeric@127.0.0.1');
@@ -226,7 +226,7 @@ suite('clients', () => {
     await (await connectWith('bob-secret')).client.close();
   });
 
-  withKdc('after version 0 of the handshake, no frame follows the last message', async () => {
+  withKdc('after SaslHandshake v0, the broker does not respond to the last GSSAPI token', async () => {
     const client = await settingsOf(kdc.jaas('alice')).authenticate!('localhost');
     const old = await OldClient.connect(node.port);
     await old.ask(requestFrame(apiKey.SaslHandshake, 0, 7, encodedString('GSSAPI')));
@@ -384,7 +384,7 @@ suite('failures', () => {
     await doctor(kdc.jaas('rotated'), 0);
   });
 
-  withKdc('a rejected node replaces its tickets for a key that no longer exists', async () => {
+  withKdc('a node gets a new ticket after its ticket for an outdated service key is rejected', async () => {
     const key = { principal: broker, keytab: kdc.keytabOf(broker) };
     const credentials = { kind: 'keytab', principal: 'alice', keytab: kdc.keytabOf('alice') } as const;
     const present = async (wasRefused: boolean) =>

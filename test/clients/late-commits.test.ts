@@ -86,7 +86,7 @@ async function sizeOf(port: number): Promise<bigint> {
 }
 
 for (const program of ['millrace', 'apache'] as const) {
-  test(`a coordinator with too few replicas returns committed offsets, and the rest once a replica is back (${program})`, async (t) => {
+  test(`a coordinator below min.insync.replicas returns only replicated offset commits (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const replicated = { ...properties, 'offsets.topic.replication.factor': '3', 'min.insync.replicas': '2' };
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties: replicated });

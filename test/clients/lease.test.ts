@@ -28,7 +28,7 @@ test('status shows the lease holder, and no node command starts while the lease 
   assert.equal(JSON.parse(await millrace.run('status --format json')).lease, null);
 });
 
-test('the lease survives a restart of the only node, and a waiting command gets it only afterwards', async () => {
+test('the lease survives a restart of the only node, and a waiting command keeps waiting', async () => {
   let waiting: ReturnType<InProcessCli['begin']> | undefined;
   await withLease(bootstrap, async (lease) => {
     waiting = millrace.begin('node add 1 --no-fill');

@@ -74,7 +74,7 @@ test('a level set through the controller reaches every shard, and affects only t
   assert.deepEqual(threadsOf('admin'), new Set());
 });
 
-test('share group and share partition metrics are limited in number, and outlast the members', async (t) => {
+test('share partition metrics are capped, and share group metrics remain after the members leave', async (t) => {
   const { accept, release, reject } = acknowledgeType;
   await using client = await connect({ bootstrap: node.bootstrap });
   await client.admin.createTopic({ name: 'jobs', partitions: 4 });
@@ -129,7 +129,7 @@ test('share group and share partition metrics are limited in number, and outlast
   assert.equal(page.sum('millrace_share_partition_acknowledgements_total', { sharegroup, ackType: 'Accept' }), 2);
   assert.equal(page.value('millrace_share_partitions_omitted'), 2);
 
-  // No scrape sees these acknowledgements before the share partitions are gone.
+  // The share partitions are removed before the next scrape, but these acknowledgements must still be counted.
   await member.acknowledge(Object.fromEntries(partitions.map((index) => [index, [[3, 3, accept]]])));
   await member.close();
   await client.admin.deleteTopic('jobs');

@@ -27,7 +27,7 @@ function bytesFor(term: string): number {
 
 for (const scale of byLength([1], [1, 10])) {
   const [partitions, connections] = [300 * scale, 200 * scale];
-  test(`${partitions} partitions and ${connections} connections fit the formula`, { skip }, async (t) => {
+  test(`${partitions} partitions and ${connections} connections fit the memory formula`, { skip }, async (t) => {
     const [metricsPort] = await freePorts(1);
     const properties = { 'num.io.threads': '1', 'millrace.metrics.listener': `http://127.0.0.1:${metricsPort}` };
     const { port, pid } = await startMillrace({ properties }, t);

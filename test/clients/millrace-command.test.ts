@@ -31,7 +31,7 @@ async function output(words: readonly string[], input = ''): Promise<string> {
   return stdout;
 }
 
-test('a topic is created, described, grown and deleted', async () => {
+test('a topic is created, described, given more partitions and deleted', async () => {
   assert.equal(
     await output(['topic', 'create', 'rivers', '--partitions', '3', '--config', 'retention.ms=-1']),
     'created rivers\n',
@@ -149,7 +149,7 @@ test('an invalid line is reported, with the count of records written before it',
   }
 });
 
-test('the status names the nodes and counts the partitions', async () => {
+test('status lists the nodes and reports the number of offline partitions', async () => {
   const { nodes, partitions } = JSON.parse(await output(['status', '--format', 'json']));
   assert.deepEqual(nodes, [{ node: 1, broker: node.bootstrap, rack: null, controller: 'active' }]);
   assert.equal(partitions.offline, 0);

@@ -94,7 +94,7 @@ async function lead(client: NodeClient, name: string, replicas: readonly number[
   });
 }
 
-test("each kind of broker uses the other's share coordinator, and takes over its state", async (t) => {
+test("Apache Kafka and Millrace use each other's share coordinator, and take over its state", async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = {
     'group.share.session.timeout.ms': '600000',

@@ -71,7 +71,7 @@ async function compareRecords(client: Client): Promise<Set<string>> {
   return seen;
 }
 
-test('Apache Kafka and Millrace read, continue and expire what the other has tiered', async (t) => {
+test("Apache Kafka and Millrace read, extend and delete each other's remote segments", async (t) => {
   if (!requireApacheKafka(t)) return;
   const artifacts = ['', ':test-fixtures'].map((kind) => `org.apache.kafka:kafka-storage:4.4.0${kind}`);
   const jars = requireJars(t, 'kafka-storage-4.4.0', artifacts);
@@ -119,7 +119,7 @@ test('Apache Kafka and Millrace read, continue and expire what the other has tie
   assert.deepEqual([...(await compareRecords(client))].sort(), all);
   if (!isLongRun) return;
 
-  // Like Millrace's own cleanup of this topic: rewrite the segments' records, and delete the earlier ones.
+  // Mimic Millrace's cleanup of __remote_log_metadata: rewrite the segments' records, and delete the older records.
   const segments = await topic.segments();
   const home = { topic: remoteMetadataTopic, partition: records.metadataPartitionOf(segments[0], 3) };
   const [{ offset }] = await client.admin.offsets([{ ...home, at: 'latest' }]);

@@ -85,7 +85,7 @@ async function startOurs(t: TestContext, properties: Record<string, string>): Pr
   return [node, await NodeClient.connect(node.port, t)];
 }
 
-test("invalid moves get Apache Kafka's errors, and Millrace finishes a move that Apache Kafka began and can still read", async (t) => {
+test('Millrace resumes a log directory move that Apache Kafka began, and rejects invalid moves alike', async (t) => {
   if (!requireApacheKafka(t)) return;
   const { directories, properties } = propertiesIn(t);
   const apache = await startApacheKafka({ properties });

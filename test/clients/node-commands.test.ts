@@ -58,7 +58,7 @@ async function voterIds(client: Client): Promise<number[]> {
   return members.flatMap(({ id, role }) => (role === 'observer' ? [] : id)).sort();
 }
 
-longTest("Apache Kafka's brokers are measured, throttled, filled and drained", async (t) => {
+longTest('the balance and node commands work against Apache Kafka brokers', async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = { 'replica.fetch.max.bytes': '20000', 'offsets.topic.replication.factor': '1' };
   const members = [
@@ -116,7 +116,7 @@ longTest("Apache Kafka's brokers are measured, throttled, filled and drained", a
   await assertNoRecordLost(millrace, writer);
 });
 
-test('under a supervisor, voters are restarted in turn, replaced, and removed whether or not they are running', async (t) => {
+test('the node commands restart, replace and remove voters that run under a supervisor', async (t) => {
   const properties = { 'controller.quorum.auto.join.enable': 'true', 'min.insync.replicas': '2' };
   const roles = (id: number) => (id === 5 ? 'controller' : 'broker,controller');
   const members = [1, 2, 3, 4, 5].map((id) => ({ id, properties, roles: roles(id) }) as const);

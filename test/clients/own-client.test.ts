@@ -31,7 +31,7 @@ const text = (bytes: Uint8Array | null): string | null => (bytes === null ? null
 const isError = (code: number) => (error: unknown) => error instanceof KafkaError && error.code === code;
 
 const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
-  'writes and reads records under every codec': async (client) => {
+  'produces and consumes records with every codec': async (client) => {
     await client.admin.createTopic({ name: 'codecs', partitions: 1 });
     const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
     for (const [index, compression] of codecs.entries()) {
@@ -63,7 +63,7 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     );
   },
 
-  'splits a batch that is too large for the topic, and refuses a record that is': async (client) => {
+  'splits an oversized batch, and rejects an oversized record': async (client) => {
     await client.admin.createTopic({ name: 'narrow', partitions: 1, configs: { 'max.message.bytes': '5000' } });
     await using producer = client.producer();
     const values = Array.from({ length: 8 }, (_, n) => Buffer.alloc(2000, n));
@@ -96,7 +96,7 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     );
   },
 
-  'shares partitions among the members of a group, and takes over those of a member that leaves': async (client) => {
+  'rebalances partitions when a group member joins or leaves': async (client) => {
     await client.admin.createTopic({ name: 'shared', partitions: 4 });
     const settings = { topics: ['shared'], group: 'readers', from: 'earliest', heartbeatMs: 100 } as const;
     await using first = client.reader(settings);

@@ -98,7 +98,7 @@ function checkpointOf(root: string, name: string): CheckpointedOffset[] {
   return entries;
 }
 
-test("Millrace and Apache Kafka continue each other's partition directories", async (t) => {
+test('Millrace and Apache Kafka each load a partition directory that the other has written', async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = tempDirFor(t);
   const broker = await startApacheKafka({ logDirectory: root });

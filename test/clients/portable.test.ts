@@ -28,7 +28,7 @@ test('clients, clusters and disks work in the portable mode', async () => {
   assert.match(run.stdout, /pass [1-9]\d/);
 });
 
-test('one thread accepts connections and hands over any beyond its share, even if they arrive one by one', async (t) => {
+test('the accepting thread distributes connections evenly, even if they arrive one by one', async (t) => {
   const node = await startMillrace({ env }, t);
   const connections: TestConnection[] = [];
   for (let count = 0; count < 8; count++) {

@@ -108,7 +108,7 @@ test("Java's producer exhausts its epochs in back-to-back transactions, and cont
   assert.ok(transactionStates[0]!.producerEpoch < 200, 'there is another producer id');
 });
 
-test('a transaction that an earlier version left in a negative epoch is committed, and its id can be used', async (t) => {
+test('a transaction that an earlier release left with a negative producer epoch is committed', async (t) => {
   const node = await startMillrace({ properties }, t);
   // Earlier versions assigned this epoch when a transaction timed out in the last valid epoch.
   await storeEpochs(node.bootstrap, { stuck: lastEpoch + 1 });

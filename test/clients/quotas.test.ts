@@ -81,7 +81,7 @@ test('producers with one client ID share a quota across shards, and are throttle
   }
 });
 
-test('a consumer gets at most its quota at once, and is then throttled', async () => {
+test("a consumer's quota limits the size of a fetch response, and throttles the consumer", async () => {
   const connection = await TestConnection.connect(node.port);
   const fetch = (): Promise<FetchResponse> =>
     connection.call<FetchResponse>(apiKey.Fetch, 11, {

@@ -85,7 +85,7 @@ interface Recovery {
 const two = { 'min.insync.replicas': '2' };
 
 const recoveries: Readonly<Record<string, Recovery>> = {
-  'who led last leads again when nobody is in sync or eligible, and recovers': {
+  'the last known leader is re-elected and recovers when the ISR and ELR are empty': {
     configs: two,
     async comeBack(lost) {
       for (const which of [1, 2, 0]) await lost.register(which, 'unclean');
@@ -100,7 +100,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.alter({ ...epochs, partitionEpoch: 8 }, [0, 1, 2]);
     },
   },
-  'who led last comes back first, and goes again before it has recovered': {
+  'the last known leader returns first, and is fenced again before it has recovered': {
     configs: two,
     async comeBack(lost) {
       await lost.register(0, 'unclean');
@@ -113,7 +113,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.alter({ leaderEpoch: 4, partitionEpoch: 8 }, [0, 1]);
     },
   },
-  'who led last was stopped in order': {
+  'the last known leader returns after a clean shutdown': {
     configs: two,
     async comeBack(lost) {
       await lost.register(1, 'unclean');
@@ -123,7 +123,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.alter({ leaderEpoch: 2, partitionEpoch: 5 }, [0, 1]);
     },
   },
-  'another that was stopped in order leads in place of who led last': {
+  'a replica that shut down cleanly is elected instead of the last known leader': {
     configs: two,
     async comeBack(lost) {
       await lost.register(0, 'unclean');
@@ -133,7 +133,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.alter({ leaderEpoch: 2, partitionEpoch: 5 }, [1, 0]);
     },
   },
-  'one that is in sync is enough': {
+  'the last known leader returns with min.insync.replicas=1': {
     configs: { 'min.insync.replicas': '1' },
     async comeBack(lost) {
       for (const which of [1, 0]) await lost.register(which, 'unclean');
@@ -142,7 +142,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.alter({ leaderEpoch: 2, partitionEpoch: 5 }, [0]);
     },
   },
-  'an unclean election by wish passes over who led last': {
+  'a requested unclean election bypasses the last known leader': {
     configs: two,
     async comeBack(lost) {
       for (const which of [0, 1]) await lost.register(which, 'unclean');
@@ -154,7 +154,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.elect('unclean');
     },
   },
-  'where a topic allows it nobody waits for who led last': {
+  'with unclean elections enabled, the controller does not wait for the last known leader': {
     configs: { ...two, 'unclean.leader.election.enable': 'true' },
     async comeBack(lost) {
       for (const which of [0, 1, 2]) await lost.register(which, 'unclean');
@@ -164,7 +164,7 @@ const recoveries: Readonly<Record<string, Recovery>> = {
       await lost.comes(2);
     },
   },
-  'who led last is no replica any longer': {
+  'a reassignment removes the last known leader from the replicas': {
     configs: two,
     async comeBack(lost) {
       for (const which of [0, 1]) await lost.register(which, 'unclean');

@@ -118,7 +118,7 @@ test('kafka-features upgrades a running cluster from metadata.version 3.9 to 4.4
   await released.end('made-at-4.0', 'made-at-4.4');
 });
 
-test('kafka-features downgrades a running cluster from 4.2 to 4.0, whose nodes can then read the log and snapshots', async (t) => {
+test('kafka-features downgrades a running cluster from 4.2 to 4.0, and its nodes can restart', async (t) => {
   if (!requireApacheKafka(t)) return;
   const released = await ReleasedCluster.start(t, '4.2', { 'metadata.log.max.snapshot.interval.ms': '1000' });
   const { cluster } = released;

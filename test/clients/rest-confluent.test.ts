@@ -39,7 +39,7 @@ async function sendRequest(path: string, body?: object, format = 'json') {
   return { status: response.status, body: JSON.parse((await response.text()) || 'null') };
 }
 
-test('the replicas of a broker link to it, and an unknown broker is not found', async () => {
+test("a broker's partition replicas link to the broker, and an unknown broker ID returns 404", async () => {
   const [{ broker_id: id, metadata }] = (await sendRequest(`${cluster}/brokers`)).body.data;
   const { data } = (await sendRequest(`${cluster}/brokers/${id}/partition-replicas`)).body;
   assert.deepEqual([data[0].topic_name, data[0].broker], ['large', { related: metadata.self }]);

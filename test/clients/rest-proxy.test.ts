@@ -183,7 +183,7 @@ test('the v3 API manages topics, configs, brokers and groups', async () => {
   assert.equal((await ask('GET', '/v3/clusters/other/topics')).status, 404);
 });
 
-test('each record of a body has its own response', async () => {
+test('a produce request with several records gets one result per record', async () => {
   const path = `/v3/clusters/${await clusterId()}/topics/orders/records`;
   const one = await ask('POST', path, {
     partition_id: 0,
@@ -413,7 +413,7 @@ test('the lags of a group leave out topics that were deleted a moment ago', asyn
   assert.equal((await own(`${group}/lags/deleted/partitions/0`)).status, 404);
 });
 
-test('the events of a topic with more than 1,000 partitions are sent for one partition at a time', async () => {
+test('an event stream must select a partition if the topic has more than 1,000 partitions', async () => {
   await using client = await connect({ bootstrap: broker.address });
   const { id, partitions } = await client.admin.topic('orders');
   const wide = Array.from({ length: 1001 }, (_, partition) => ({ ...partitions[0]!, partition }));

@@ -56,7 +56,7 @@ test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders 
   assert.deepEqual(load.findings(await load.readAll(waitTimeoutMs), []), []);
 });
 
-test('a mirror of 05d2930f continues in a mixed cluster and after the upgrade, with the commands of both', async (t) => {
+test('a mirror created by release 05d2930f keeps working during and after a rolling upgrade', async (t) => {
   const released = earlierRelease(t, '05d2930f');
   if (released === null) return;
   const runReleased = async (line: string) =>

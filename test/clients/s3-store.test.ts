@@ -121,7 +121,7 @@ withS3(
   },
 );
 
-withS3('Each failure has its reason, and only transient ones are retried', async (world) => {
+withS3('Each S3 error maps to a reason, and only transient errors are retried', async (world) => {
   const { server, proxy, store, open } = world;
   const lasting = [
     [403, 'AccessDenied', 'forbidden'],

@@ -346,7 +346,7 @@ suite('SASL', () => {
     await client.closed;
   });
 
-  test('a session that is not renewed ends; another user cannot renew it', async () => {
+  test('a session expires without re-authentication, which must use the original mechanism', async () => {
     const login = async (clients: SaslClients): Promise<TestConnection> => {
       const client = await TestConnection.connect(node.port);
       const ask: SendToBroker = (key, version, body) => client.exchange(key, version, body);
@@ -356,7 +356,7 @@ suite('SASL', () => {
     const bob = ownAuthentication('SCRAM-SHA-512', { username: 'bob', password: 'bob-secret' });
     const client = await login(bob);
     const ask: SendToBroker = (key, version, body) => client.exchange(key, version, body);
-    // The token of a client may be about to expire, so the first renewal can follow at once.
+    // The first re-authentication may follow immediately, because a client's token may be about to expire.
     assert((await authenticateOver(ask, await bob('localhost'))) <= shortSessionMs);
     await until(() =>
       client.call(apiKey.Metadata, 12, { topics: [] }).then(

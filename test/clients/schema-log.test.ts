@@ -165,7 +165,7 @@ test('an intact topic that can expire is served, with a warning', async () => {
   assert.equal((await restarted.register('second')).id, 2);
 });
 
-test('a gateway without requests notices that its topic can expire, logs it once, and notices the fix', async () => {
+test("an idle gateway detects when the schema topic's cleanup.policy becomes unsafe, and is fixed", async () => {
   await client.admin.createTopic({ name: 'monitored', partitions: 1, configs: compacted });
   const [logger, schemaIds] = [new MemoryLogger(), SchemaIds.allocate()];
   const options = { schemas: { name: 'monitored', replicationFactor: 1 }, schemaIds, schemaCheckIntervalMs: 10 };
@@ -177,7 +177,7 @@ test('a gateway without requests notices that its topic can expire, logs it once
   assert.equal(logger.lines.filter(({ message }) => /monitored can expire.*refuses/.test(message)).length, 1);
 });
 
-test('a topic that has lost records, or has records in other partitions, is rejected', async () => {
+test('a schema topic is rejected if it has lost records or has records outside partition 0', async () => {
   await client.admin.createTopic({ name: 'cut', partitions: 2, configs: { 'retention.ms': '-1' } });
   await using before = open('cut');
   await before.register('first');
@@ -222,7 +222,7 @@ test('a schema stored under a legacy key also gets a tombstone for that key', as
   assert.equal((await one.register('new')).id, 2);
 });
 
-test('status and the log at startup name contexts that have lost the settings of the default context', async () => {
+test("status and the startup log warn of contexts that do not inherit the default context's settings", async () => {
   assert.deepEqual(await schemaWarnings(client), []);
   await using one = open('_schemas');
   const content = { schemaType: 'AVRO', schema: '"int"', references: [] } as const;
@@ -242,7 +242,7 @@ test('status and the log at startup name contexts that have lost the settings of
   assert.match((await schemaWarnings(client))[0]!.what, /mode READONLY .*: \.own, \.team\./);
 });
 
-test('status names SASL_SSL listeners to which a plain ssl.client.auth no longer applies', () => {
+test('status warns of SASL_SSL listeners that ignore the unprefixed ssl.client.auth', () => {
   const configs = new Map([
     ['ssl.client.auth', 'required'],
     ['listeners', 'nodes://:1,Clients://:2,CHOSEN://:3'],

@@ -172,7 +172,7 @@ async function statusFor(url: string, host: string): Promise<number | undefined>
   return response.statusCode;
 }
 
-test('`millrace gateway` serves the schemas of any cluster, and can serve and exit during a long check', async () => {
+test('`millrace gateway` serves schemas, and stays responsive during a slow compatibility check', async () => {
   const output: string[] = [];
   const child = spawn(process.execPath, [
     launcher,

@@ -67,7 +67,7 @@ test('a daemon that cannot start says why, and nothing is left running', async (
   assert.equal(pidOf(home, 71_802), null);
 });
 
-test('in the foreground the script becomes the node, so signals reach it, and overrides apply', async (t) => {
+test('in the foreground, kafka-server-start.sh applies overrides and passes signals to the node', async (t) => {
   const nodeId = 71_803;
   const { home, file } = await writeNode(t, 1);
   const args = [file, '--override', `node.id=${nodeId}`];

@@ -19,13 +19,13 @@ const change = (name: string, configOperation: number, value: string | null) => 
 /** Unknown operations are left out, because they make Apache Kafka's controller resign. */
 const changes = {
   'a good value': change('retention.ms', set, '5'),
-  'a value that is no number': change('retention.ms', set, 'x'),
+  'a non-numeric value': change('retention.ms', set, 'x'),
   'a value out of range': change('min.insync.replicas', set, '0'),
   'an unknown key': change('nope', set, '1'),
   'no value': change('retention.ms', set, null),
-  'an unknown key taken away': change('nope', remove, null),
-  'an addition to a number': change('retention.ms', append, '5'),
-  'an addition that is no choice': change('cleanup.policy', append, 'x'),
+  'DELETE of an unknown key': change('nope', remove, null),
+  'APPEND to a numeric config': change('retention.ms', append, '5'),
+  'APPEND of an invalid value': change('cleanup.policy', append, 'x'),
 };
 const values = Object.fromEntries(
   Object.entries(changes).map(([label, { name, value }]) => [label, { name, value }] as const),
@@ -68,7 +68,7 @@ const creations = {
   'a bad config and no replicas': { ...badConfig, replicationFactor: 0 },
   'a bad config and no partitions': { ...badConfig, numPartitions: 0 },
   'unknown brokers': { ...noBrokers, replicationFactor: -1 },
-  'unknown brokers and a number of replicas': noBrokers,
+  'unknown brokers and a replication factor': noBrokers,
   'unknown brokers and a bad config': { ...noBrokers, ...badConfig },
 };
 const topics = pairs(['new', 'a', 'bad name', '', '__cluster_metadata'], creations, (name, wanted) => ({
@@ -78,9 +78,9 @@ const topics = pairs(['new', 'a', 'bad name', '', '__cluster_metadata'], creatio
 })).map(({ label, message }) => ({ label, key: apiKey.CreateTopics, version: 7, message }));
 
 const additions = {
-  'as many partitions, and unknown brokers': { count: 3, assignments: [{ brokerIds: [9] }] },
+  'the same partition count, and unknown brokers': { count: 3, assignments: [{ brokerIds: [9] }] },
   'fewer partitions, and unknown brokers': { count: 1, assignments: [{ brokerIds: [9] }] },
-  'no partitions, and nobody for them': { count: 0, assignments: [{ brokerIds: [] }] },
+  'no partitions, and an empty assignment': { count: 0, assignments: [{ brokerIds: [] }] },
   'more partitions, and a broker twice': { count: 4, assignments: [{ brokerIds: [1, 1] }] },
   'more partitions, and too few brokers': { count: 5, assignments: [{ brokerIds: [9] }] },
 };
@@ -91,11 +91,11 @@ const partitions = pairs(['a', 'nope', 'bad name'], additions, (name, wanted) =>
 })).map(({ label, message }) => ({ label, key: apiKey.CreatePartitions, version: 3, message }));
 
 const moves = {
-  'an unknown partition to nobody': { partitionIndex: 9, replicas: [] },
+  'an unknown partition with no replicas': { partitionIndex: 9, replicas: [] },
   'an unknown partition to unknown brokers': { partitionIndex: 9, replicas: [9] },
-  'an unknown partition, given up': { partitionIndex: 9, replicas: null },
-  'a broker twice, one of them unknown': { partitionIndex: 0, replicas: [9, 9] },
-  'nothing to give up': { partitionIndex: 0, replicas: null },
+  'cancellation for an unknown partition': { partitionIndex: 9, replicas: null },
+  'a duplicate unknown broker': { partitionIndex: 0, replicas: [9, 9] },
+  'cancellation without a reassignment': { partitionIndex: 0, replicas: null },
 };
 const reassignments = pairs(['a', 'nope', 'bad name'], moves, (name, wanted) => ({
   timeoutMs: 30_000,

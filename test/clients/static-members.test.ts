@@ -63,18 +63,18 @@ for (const program of ['millrace', 'apache'] as const) {
     const cluster = await TestCluster.start([controller, { id: 2, of: program, roles: 'broker', properties }], t);
     const port = cluster.portOf(2);
 
-    await t.test('the response to a join is lost, and the member sends it again', async () => {
+    await t.test('a member can repeat a join whose response was lost', async () => {
       assert.equal(await joinAsConsumer(port, 'first'), 'NONE');
       assert.equal(await joinAsConsumer(port, 'first'), expected[program].repeated);
       assert.equal(await joinAsConsumer(port, 'second'), 'UNRELEASED_INSTANCE_ID');
     });
 
-    await t.test('the coordinator restarts between JoinGroup and SyncGroup', async () => {
+    await t.test('replaced members stay fenced if the coordinator restarts before SyncGroup', async () => {
       const errorOf = async ({ memberId }: JoinGroupResponse) => errorName((await join(port, memberId)).errorCode);
       const replaced = await join(port);
       await sync(port, replaced);
       const recorded = await join(port);
-      // During a rebalance, a new id is recorded only with the assignment.
+      // During a rebalance, a new member ID is persisted only together with the assignment.
       await join(port, recorded.memberId);
       const unrecorded = await join(port);
       await cluster.node(2).kill();

@@ -76,7 +76,7 @@ test('SIGTERM to npm as process 1 of a container stops the node cleanly', async 
   assert.match(container.output, /"stopped"/);
 });
 
-test('a lone controller of three logs the voters that it waits for, and exits on SIGTERM as PID 1', async (t) => {
+test('a controller without a quorum logs the unreachable voters, and exits on SIGTERM as PID 1', async (t) => {
   if (!(await canUnshare(t))) return;
   const [port, controllerPort, second, third] = await freePorts(4);
   const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`;

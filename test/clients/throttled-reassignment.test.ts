@@ -81,7 +81,7 @@ async function configsOf(type: 'topics' | 'brokers', name: string): Promise<stri
   return await tools.output(tool.configs, [...bootstrap(), '--describe', '--entity-type', type, '--entity-name', name]);
 }
 
-test('a generated plan is executed, and a throttled move is slower, is listed, and has its throttle removed at the end', async (t) => {
+test('a throttle slows a generated reassignment, and --verify removes the throttle afterwards', async (t) => {
   if (!requireApacheKafka(t)) return;
   const toMove = fileOf('topics', { version: 1, topics: [{ topic: 'big' }] });
   const wanted = ['--topics-to-move-json-file', toMove, '--broker-list', '2,3', '--generate'];

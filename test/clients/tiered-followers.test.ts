@@ -23,7 +23,7 @@ function batchAt(at: number): Uint8Array {
   return testBatch({ count: 5, valueBytes: 200, timestampMs: startMs + 10 * at, timestampStepMs: 1, ...producer });
 }
 
-test('followers begin after the tiered offsets, with Apache Kafka as their leader and as a follower', async (t) => {
+test('a new follower starts after the last tiered offset in a cluster with Apache Kafka', async (t) => {
   const artifacts = ['', ':test-fixtures'].map((kind) => `org.apache.kafka:kafka-storage:4.4.0${kind}`);
   const classpath = requireApacheKafka(t) ? requireJars(t, 'kafka-storage-4.4.0', artifacts) : null;
   if (classpath === null) return;
@@ -84,7 +84,7 @@ test('followers begin after the tiered offsets, with Apache Kafka as their leade
       batches.map((batch) => [batchBaseOffset(batch, 0), Buffer.from(batch.subarray(16))]),
       Array.from({ length: count }, (_, at) => [5 * at, Buffer.from(batchAt(at).subarray(16))]),
     );
-    // Apache Kafka 4.4.0 loses these producers, even when it follows another Apache Kafka broker.
+    // Apache Kafka 4.4.0 loses this producer state, even when it follows another Apache Kafka broker.
     if (to === 2) return;
     const { baseOffset } = await leader.produce(topic, 0, batchAt(count - 11));
     assert.equal(baseOffset, BigInt(5 * (count - 11)), `${to} knows the producers`);

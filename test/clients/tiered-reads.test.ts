@@ -156,7 +156,7 @@ test('the tier is read after a move to another directory and a crash', async (t)
   assert.deepEqual(offsets, [...offsets.keys()]);
 });
 
-test('a log that has lost its leader epoch checkpoint restores it from the tier, and keeps its tiered records', async (t) => {
+test('a lost leader epoch checkpoint is rebuilt from tiered storage', async (t) => {
   await node.kill();
   for (const directory of [first, second]) rmSync(join(directory, 'epochs-0/leader-epoch-checkpoint'), { force: true });
   await node.restart();

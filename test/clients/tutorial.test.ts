@@ -98,7 +98,7 @@ step('step 2: a topic is declared and used', async () => {
   writer = new SteadyWriter(client, 'orders', 12);
 });
 
-step('step 3: dashboards, top and a bundle', async () => {
+step('step 3: the commands write dashboards, run top and create a debug bundle', async () => {
   assert.match(await page.next(), /orders/);
   assert.ok(readdirSync(join(first.home, 'monitoring')).length > 1 && existsSync(join(first.home, 'bundle.tar.gz')));
 });
@@ -142,7 +142,7 @@ step('step 5: a new broker gets its share of partitions, leaving nothing to bala
   assert.deepEqual(await throttles(), []);
 });
 
-step("an interrupted drain leaves no throttle but the operator's, and a killed one is continued", async () => {
+step('an interrupted drain removes only its own throttle, and a killed drain can be resumed', async () => {
   const own = `leader.replication.throttled.replicas=99:${first.id}`;
   await alterConfigs(client, orders, { set: new Map([own.split('=') as [string, string]]) });
   await untilMetadataPropagated();
@@ -179,37 +179,34 @@ step("an interrupted drain leaves no throttle but the operator's, and a killed o
   assert.deepEqual([await throttles(), await replicasOn(fourth)], [[own], 0]);
 });
 
-step(
-  'a drained broker stays empty until it is added again, and then auto fills it and evens out the leaders',
-  async () => {
-    assert.deepEqual(
-      JSON.parse(await millrace.run('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
-      0,
-    );
-    for (const command of ['status', 'balance plan --sample 0']) {
-      assert.match(await millrace.run(command), new RegExp(`Broker ${fourth.id} is cordoned`));
-    }
-    assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Uncordoning broker/);
-    const replicas = three.map(({ id }) => id);
-    await alterReassignments(
-      client,
-      Array.from({ length: 12 }, (_, partition) => ({ topic: 'orders', partition, replicas })),
-      false,
-    );
-    const { printed, ended } = millrace.begin('balance auto --every 1 --sample 0');
-    await until(() => /done, [\s\S]*Nothing to move/.test(printed.text), 'auto has balanced the cluster');
-    process.emit('SIGTERM', 'SIGTERM');
-    assert.equal(await ended, 0);
-    const { brokers, partitions } = JSON.parse(await millrace.run('balance plan --sample 0 --format json'));
-    const counts = brokers.map(({ before }: { before: Record<string, number> }) => [
-      Math.abs(before.replicas - 12) <= 1,
-      before.leaders,
-    ]);
-    assert.deepEqual([counts, partitions], [Array(4).fill([true, 4]), []]);
-  },
-);
+step('a drained broker stays empty until it is added again, and balance auto then assigns it replicas', async () => {
+  assert.deepEqual(
+    JSON.parse(await millrace.run('balance plan --sample 0 --format json')).brokers.at(-1).after.replicas,
+    0,
+  );
+  for (const command of ['status', 'balance plan --sample 0']) {
+    assert.match(await millrace.run(command), new RegExp(`Broker ${fourth.id} is cordoned`));
+  }
+  assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Uncordoning broker/);
+  const replicas = three.map(({ id }) => id);
+  await alterReassignments(
+    client,
+    Array.from({ length: 12 }, (_, partition) => ({ topic: 'orders', partition, replicas })),
+    false,
+  );
+  const { printed, ended } = millrace.begin('balance auto --every 1 --sample 0');
+  await until(() => /done, [\s\S]*Nothing to move/.test(printed.text), 'auto has balanced the cluster');
+  process.emit('SIGTERM', 'SIGTERM');
+  assert.equal(await ended, 0);
+  const { brokers, partitions } = JSON.parse(await millrace.run('balance plan --sample 0 --format json'));
+  const counts = brokers.map(({ before }: { before: Record<string, number> }) => [
+    Math.abs(before.replicas - 12) <= 1,
+    before.leaders,
+  ]);
+  assert.deepEqual([counts, partitions], [Array(4).fill([true, 4]), []]);
+});
 
-step('step 5: the broker leaves', async () => {
+step('step 5: the new broker is drained and removed', async () => {
   assert.match(
     await page.next(),
     /^Node \d+ will be stopped[\s\S]*Cordoning[\s\S]*Removing the cordon[\s\S]*Stopping node[\s\S]*has left the cluster/m,

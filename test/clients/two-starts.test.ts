@@ -166,7 +166,7 @@ test('a first start formats every directory and says so in one line', async (t) 
   await node.stop();
 });
 
-test('a node with a config file starts on new directories after the command that its error suggests', async (t) => {
+test('a node on unformatted directories prints a format command that lets it start', async (t) => {
   const directory = join(tempDirFor(t), 'data');
   const options = { directory, without: ['millrace.format.new.directories'] };
   const node = new Millrace(options, await freePorts(2), makeTempDir('millrace-node-'));

@@ -124,7 +124,7 @@ const expected = {
 };
 
 for (const program of ['millrace', 'apache'] as const) {
-  test(`a new coordinator gets requests that depend on its uncommitted records (${program})`, async (t) => {
+  test(`a new coordinator responds correctly while its records are uncommitted (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties });
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };

@@ -38,7 +38,7 @@ function timesLogged({ running }: ClusterNode, message: string, brokerId: number
   return running.lines.filter((line) => line.includes(message) && line.includes(`"brokerId":${brokerId},`)).length;
 }
 
-test('an unreachable host is replaced even if it ran the active controller, but a stopped broker is not', async (t) => {
+test('a broker is fenced early if its host is unreachable, but not if its process is only paused', async (t) => {
   if (!canProbeConnections && !skipForWant(t, 'the C code of native-bindings')) return;
   if (!requireSandbox(t)) return;
   const network = await PrivateNetwork.make(t, ids);

@@ -102,7 +102,7 @@ test('a backup includes topics, delayed records, groups, ACLs, users and quotas'
   assert.equal(users[0]!.serverKey, keyOf('Server Key').toString('base64'));
 });
 
-test('user credentials and the commit hold need ClusterAction, and the documented ACLs are sufficient', async () => {
+test('a backup needs ClusterAction for SCRAM keys and to pause commits, and the documented ACLs suffice', async () => {
   const login = ownAuthentication('PLAIN', { username: 'alice', password: 'alice-secret' });
   await using alice = await connect({ bootstrap: node.bootstrap, authenticate: login });
   const plain = await alice.call(apiKey.DescribeUserScramCredentials, { users: null });
@@ -188,7 +188,7 @@ test('many small segments are merged', { skip: !isLongRun }, async () => {
   assert.deepEqual(counts.slice(-2), [32, 1]);
 });
 
-test('deleting records during a backup advances its start offset', async () => {
+test('deleting records during a backup advances the start offset in the backup', async () => {
   await client.admin.createTopic({ name: 'expiring', partitions: 1 });
   await fill(client, 'expiring', 200);
   const backups = new Backups(client, ['expiring']);

@@ -53,7 +53,7 @@ test('verify finds a changed, shortened or missing object of every kind', async 
   }
 });
 
-test('a backup does not reuse lost objects, and prune stops at a corrupt list', async () => {
+test('a backup copies missing objects again, and prune removes nothing if a segment list is corrupt', async () => {
   const backups = new Backups(client, ['kept']);
   const { contents } = backups.bucket;
   const { addedBytes } = await backups.create();

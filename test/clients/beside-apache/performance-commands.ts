@@ -20,7 +20,7 @@ const lines = [
   'kafka-verifiable-consumer --topic sure@ --group-id sure@ --max-messages 6 --verbose',
 ];
 
-test('figures are laid out as in Apache Kafka', async (t) => {
+test("the performance tools format their output as Apache Kafka's do", async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await compareCommands(nodes.tools, lines, {

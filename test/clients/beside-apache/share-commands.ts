@@ -58,7 +58,7 @@ test('invalid share group command lines are rejected with the same messages', as
   ]);
 });
 
-test('a share group is created, consumed, described, reset and deleted', async (t) => {
+test("the share group tools consume, describe, reset and delete as Apache Kafka's do", async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap });
@@ -68,7 +68,7 @@ test('a share group is created, consumed, described, reset and deleted', async (
       await using producer = client.producer();
       for (let n = 0; n < 6; n++) await producer.send({ topic: `jobs${side}`, key: `k${n}`, value: `job ${n}` });
     }
-    /** The lag is written a moment after the response to an acknowledgement. */
+    /** The lag is updated shortly after the acknowledgement response. */
     const settled = async (lag: number): Promise<void> => {
       for (const side of sides) {
         await until(async () => (await shareGroupOffsets(client, `workers${side}`))[0]?.lag === lag);
@@ -111,7 +111,7 @@ test('a share group is created, consumed, described, reset and deleted', async (
   }
 });
 
-test('a share group with a member is described, and refuses changes', async (t) => {
+test('kafka-share-groups describes an active group, but refuses to reset or delete it', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap, clientId: 'a-worker' });

@@ -98,7 +98,7 @@ test('each record of several partitions is delivered to exactly one share consum
   }
 });
 
-test('millrace group shows share and streams groups, without locks on Apache Kafka', async (t) => {
+test('millrace group shows share and streams groups, with lock counts only on Millrace', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (const { bootstrap } of brokers()) {
     const ifOurs = (count: number): number | null => (bootstrap === nodes.ours.bootstrap ? count : null);

@@ -149,7 +149,7 @@ test('a read_committed share group gets no records of an open or aborted transac
   }
 });
 
-test('random steps of three members lock the same records as in Apache Kafka', async (t) => {
+test('three share consumers acquire the same records as on Apache Kafka in random scenarios', async (t) => {
   if (!requireApacheKafka(t)) return;
   for (let seed = 1; seed <= byLength(2, 40); seed++) {
     const random = new SeededRandom(seed);

@@ -91,7 +91,7 @@ test('invalid streams group command lines are rejected with the same messages', 
   ]);
 });
 
-test('kafka-streams-groups lists, describes, resets and deletes', async (t) => {
+test("kafka-streams-groups lists, describes, resets and deletes groups as Apache Kafka's tool does", async (t) => {
   if (!requireApacheKafka(t)) return;
   const file = join(makeTempDir('millrace-streams-commands-'), 'offsets.csv');
   writeFileSync(file, 'clicks,0,1\nclicks,1,99\n');

@@ -92,7 +92,7 @@ test('the clock only goes forward', async () => {
     await assert.rejects(broker.clock.advance(ms), /^RangeError: ms: an integer/);
 });
 
-test('the helpers and the queue follow the clock, even under fake timers', async (t) => {
+test("the test helpers and the job queue use the broker's clock, even under fake timers", async (t) => {
   t.mock.timers.enable();
   await broker.createTopics(['followed']);
   await using queue = await openQueue({ brokers: broker.address, topic: 'followed', group: 'followed' });

@@ -108,7 +108,7 @@ test("concurrent requests to several nodes do not exceed a rule's use count", as
   assert.deepEqual([failed.length, fault.count], [25, 25]);
 });
 
-test('an error is injected for a partition that is only in the fetch session, and the others get their records', async () => {
+test('an injected error reaches a partition that an incremental fetch omits, and no other partition', async () => {
   await using client = await clientOf('reader');
   await createTopic(client, 'fetched', 1);
   const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: 1 << 20 }));
@@ -138,7 +138,7 @@ test('an error is injected for a partition that is only in the fetch session, an
   }
 });
 
-test('a catch-all rule spares replication and the helpers, and survives a restart', async () => {
+test('a catch-all fault rule survives a restart, and affects neither replication nor test helpers', async () => {
   await cluster.createTopics({ spared: { configs: { 'min.insync.replicas': 2 } } });
   using fault = cluster.faults.add({ effect: 'close-connection' });
   await cluster.produce('spared', ['a']);
@@ -161,7 +161,7 @@ test('waiting for a rule fails if the rule is removed before it fires', async ()
   await rejected;
 });
 
-test("after an injected error, a new producer's next batch waits for the retry, as after a real one", async () => {
+test('after an injected produce error, the next batch is out of sequence unless the first was appended', async () => {
   await using client = await clientOf('pipelining');
   for (const error of ['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'] as const) {
     await createTopic(client, error, 1);

@@ -25,7 +25,7 @@ after(() => client.close().then(() => cluster.stop()));
 const memberIds = async (group: string) =>
   (await describeAnyGroup(client, group)).members.map(({ memberId }) => memberId);
 
-test('a member of a classic group rejoins after a rebalance, a move of its coordinator, and its expulsion', async () => {
+test('a classic group member rejoins after a rebalance, a coordinator move and its removal', async () => {
   const kafka = new Kafka({ brokers: cluster.address.split(','), clientId: 'ada', logLevel: logLevel.NOTHING });
   const consumer = kafka.consumer({ groupId: 'classic', maxWaitTimeInMs: 50, heartbeatInterval: 50 });
   const joins: string[] = [];
@@ -79,7 +79,7 @@ test('a member of a share group can be expelled', async () => {
   assert.ok((await describeAnyGroup(client, 'shared')).epoch! > epoch!);
 });
 
-test('an isolated leader acknowledges nothing, whichever node it is, and truncates its log when it is back', async () => {
+test('an isolated leader acknowledges no acks=all write, and truncates its log when it reconnects', async () => {
   const expected: string[] = [];
   for (const { id, address } of cluster.nodes) {
     await until(async () => {

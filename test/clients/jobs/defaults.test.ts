@@ -49,7 +49,7 @@ test('a failed job is reported with its stack, and becomes a dead letter that ca
   await until(() => runs.length === 2);
 });
 
-test('any group id gets a dead-letter topic, unless the group opts out or the name is taken', async (t) => {
+test('a group gets a dead-letter topic whatever its ID, unless it opts out or the name is taken', async (t) => {
   const warnings = watchWarnings(t);
   await broker.createTopics(['dlq.taken']);
   const set = new Map([['errors.deadletterqueue.topic.name', '']]);
@@ -66,7 +66,7 @@ test('any group id gets a dead-letter topic, unless the group opts out or the na
   assert.deepEqual(warnings(/group (?!taken)\S.* drops/), []);
 });
 
-test('a deployment does not use up an attempt of a long job', async () => {
+test('restarting a worker does not increase the delivery count of its running job', async () => {
   await using queue = await queueFor('deployed');
   await queue.add(1);
   for (let deployment = 0; deployment < 6; deployment++) {
@@ -146,7 +146,7 @@ test('add and close keep their deadlines while the broker is unresponsive', asyn
   }
 });
 
-test('a worker without a free slot notices a new leader before a renewal does, and reports an outage', async (t) => {
+test('a busy worker detects a leader change before its next lock renewal, and reports an outage', async (t) => {
   const warnings = watchWarnings(t);
   await using cluster = await startCluster({ nodes: 2, properties, topics: ['jobs'], logLevel: 'silent' });
   await using queue = await openQueue({ brokers: cluster.address, topic: 'jobs', group: 'workers' });

@@ -123,7 +123,7 @@ test('the signal aborts when the lock is lost, and the job runs again', async (t
   assert.deepEqual(events, ['run 1', 'lost 0', 'run 2']);
 });
 
-test('closing waits for running jobs, and does not use up an attempt of waiting ones', async (t) => {
+test('closing a worker waits for running jobs, and keeps the delivery count of waiting jobs', async (t) => {
   const queue = await queueFor(t, 'drained');
   await Promise.all(numbers(6).map((number) => queue.add(number)));
   const gate = Promise.withResolvers<void>();

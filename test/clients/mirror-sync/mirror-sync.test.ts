@@ -165,7 +165,7 @@ test("the source's password is in no config, status, log or debug bundle", async
   assert.doesNotMatch(shown.join(), new RegExp(password));
 });
 
-test("offsets are synced within the log's range, except for groups that are active or deleted at the destination", async () => {
+test('synced offsets are clamped to the log, and active or deleted destination groups are skipped', async () => {
   await commit(east, 'billing', 'orders', 4);
   await commit(east, 'billing', 'other', 0);
   await commit(east, 'ahead', 'orders', 12);
@@ -239,7 +239,7 @@ test('schemas keep their IDs, versions and settings, and a conflicting ID is rep
   assert.equal(((await registry(westGateway, '/schemas/ids/4')) as { schema: string }).schema, '"int"');
 });
 
-test('a conflict is fatal for a promotion, which then fences nothing', async () => {
+test('a topic or schema conflict is a fatal blocker for a promotion', async () => {
   const { blockers, isFatal } = await prepare({ fencesProducers: true });
   assert.ok(isFatal);
   assert.match(blockers.join('\n'), /^Topic order-notes .*\nVersion 1 of subject remote [^\n]*$/);
@@ -248,7 +248,7 @@ test('a conflict is fatal for a promotion, which then fences nothing', async () 
   await blockedBy(null);
 });
 
-test('a recreated topic keeps its configs and offsets and is fatal, while a deleted one must be waived', async () => {
+test('a topic that is recreated or deleted at the source blocks a promotion until it is waived', async () => {
   await writeRecords(east.client, 'order-notes', 3);
   await commit(east, 'readers', 'order-notes', 2);
   await untilEqual(() => offsetsOf(west, 'readers'), ['order-notes-0@2']);
@@ -267,7 +267,7 @@ test('a recreated topic keeps its configs and offsets and is fatal, while a dele
   await blockedBy(null);
 });
 
-test('a promotion waits for stable end offsets, transactions, pending offsets and members', async () => {
+test('a promotion waits until the source has no writes, open transactions or group members', async () => {
   await blockedBy(/have not been stable for (600000|1800000) ms/, { quietMs: 600_000 });
   const transaction = { transactionalId: 'app', ...(await openTransaction(east.client, 'app', 'orders')) };
   await blockedBy(/orders-0 has an open transaction at the source, since offset 15/);
@@ -293,7 +293,7 @@ test('a topic that would be mirrored back to its origin is skipped as a loop', a
   await east.millrace.run('mirror delete loop --yes');
 });
 
-test('the fence needs Alter at the source and is not copied, and a failback adopts the topic without it', async () => {
+test('fencing producers needs Alter at the source, and a failback removes the fencing ACL', async () => {
   const fence = 'deny User:* Write Topic orders';
   assert.ok((await blockedBy(/refuses the ACLs that fence/, { fencesProducers: true })).isFatal);
   await createAcls(east.client, [acl('allow User:mirror Alter Cluster kafka-cluster')]);
@@ -311,7 +311,7 @@ test('the fence needs Alter at the source and is not copied, and a failback adop
   );
 });
 
-test('a different source cluster is fatal and logged once, and closing does not wait for a hung source', async (t) => {
+test('a wrong source cluster ID is fatal and logged once, and shutdown does not wait for a hung source', async (t) => {
   const { mirrors } = await describeMirrors(east.client, (await east.client.admin.nodes())[0]);
   const logger = new MemoryLogger();
   const options = {

@@ -35,7 +35,7 @@ test('a restricted user', async (t) => {
     assert.notEqual(await west.client.admin.findTopic('__table'), null);
   });
 
-  await t.test('is warned of hidden topics, and must waive one that the mirror names', async () => {
+  await t.test('is warned that ACLs may hide topics, and must waive a hidden topic to promote', async () => {
     const gap = /ACLs may hide topics/;
     assert.match(await west.run(`mirror check ${east.asSource} --topics open|secret`), gap);
     assert.match(await west.run(`mirror verify old --source-config ${config}`), gap);
@@ -44,7 +44,7 @@ test('a restricted user', async (t) => {
     assert.match(await west.promote('old --waive-topics secret'), gap);
   });
 
-  await t.test('can truncate without access to all groups, and is warned', async () => {
+  await t.test('is warned of unauthorized groups when offsets are lowered after a truncation', async () => {
     const offset = { topic: 'secret', partition: 0, offset: 0, leaderEpoch: -1, metadata: '' };
     await withRetries(() => commitOffsets(east.client, 'private', [offset]));
     const warnings: string[] = [];

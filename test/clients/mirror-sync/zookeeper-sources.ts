@@ -12,7 +12,7 @@ import { acl } from '../../support/samples/acl-text.ts';
 import { Site, writeRecords } from './sites.ts';
 
 for (const release of ['2.1', '3.9'] as const) {
-  longTest(`topics, offsets and ACLs come from Kafka ${release}, but nothing from a recreated topic`, async (t) => {
+  longTest(`a mirror syncs topics, offsets and ACLs from Kafka ${release}, except for recreated topics`, async (t) => {
     if (!requireZooKeeperKafka(t, release)) return;
     const properties = { 'log.message.format.version': '2.1' };
     await using kafka = await startZooKeeperKafka({ release, hasAuthorizer: true, properties });

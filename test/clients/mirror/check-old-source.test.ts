@@ -62,7 +62,7 @@ test('information that Kafka 2.1 cannot report is shown as unknown, not absent',
   }
 });
 
-test('an older source is refused, and so is a cluster without mirroring as the destination', async () => {
+test('mirror create rejects a source older than Kafka 2.1, and a destination without mirroring', async () => {
   await using old = await oldBroker(8);
   assert.match(
     await millrace.run(`mirror create old --from ${old.bootstrap} --topics .*`, 1),

@@ -104,7 +104,7 @@ test('check warns about tiering, dead-letter topics and validation, and reads th
   assert.match(await atWest.run(`${check} --schemas ${registry}/elsewhere`, 1), /^blocker +schemas +http/m);
 });
 
-test('a fence is refused if it would be the first ACL of a topic', async () => {
+test('--fence is refused if its DENY would be the first ACL of a topic', async () => {
   await createWithRecords('fenced');
   await atWest.run(`mirror create fenced ${often} --topics fenced`);
   assert.match(await promote('fenced', '--fence', 1), /no ACLs for fenced. With allow.everyone.if.no.acl.found/);
@@ -171,7 +171,7 @@ longTest('a job queue moves with its waiting jobs and its dead letters', async (
   assert.equal((await west.read('dlq.mails', { count: 2 })).length, 2);
 });
 
-test('a promotion refuses to redeliver finished jobs behind an unfinished one, and a failover warns that it will', async () => {
+test('finished jobs that would be redelivered block a promotion, and cause a warning in a failover', async () => {
   await jobQueue('slow');
   await atEast.run('config group slow --set millrace.share.retry.backoff.ms=60000');
   await east.produce('slow', ['"fails"', '"done"']);
@@ -219,7 +219,7 @@ longTest('delayed jobs and pending retries come due after a promotion', async ()
   assert.deepEqual(await valuesIn(west, 'later.retry', { count: 1 }), ['again']);
 });
 
-longTest('dead letters of a local queue and retry topic wait until their topic is promoted', async () => {
+longTest('dead letters for a mirrored dead-letter topic are held until that topic is promoted', async () => {
   await createWithRecords('dlq.held', { 'errors.deadletterqueue.group.enable': true });
   await atWest.run(`mirror create held ${often} --topics dlq.held`);
   const retries = { 'millrace.retry.pauses.ms': 1, 'errors.deadletterqueue.topic.name': 'dlq.held' };
@@ -314,7 +314,7 @@ longTest('a chain of mirrors copies records and offsets, even after the middle c
   assert.deepEqual(await valuesIn(north, 'chain'), ['a', 'b', 'c', 'd', 'e']);
 });
 
-longTest('overlapping mirrors of one source share its topics, and those of two sources conflict', async () => {
+longTest('two mirrors may select the same topic only if they have the same source', async () => {
   await using north = await startBroker({ topics: ['lap-both'], logLevel: 'error' });
   for (const topic of ['lap-both', 'lap-one', 'lap-two']) await createWithRecords(topic);
   const names = ['one', 'two'];

@@ -110,7 +110,7 @@ test('a mirror can be altered, paused and resumed, even by concurrent commands',
   assert.match(await millrace.run('mirror status life', 1), /no mirror life/);
 });
 
-test('creation fails if the brokers cannot do what was asked for, and hides credentials', async () => {
+test('mirror create reports a failing schema sync without revealing credentials', async () => {
   const [port] = await freePorts(1);
   const flags = `--from ${source.address} --topics nothing --schemas http://user:hidden@127.0.0.1:${port}`;
   const printed = await millrace.run(`mirror create broken ${flags}`, 1);
@@ -128,7 +128,7 @@ test('a single --command-config applies to the source if the destination needs n
   assert.match(printed, /source\.properties is for the source\nCannot connect to the source/);
 });
 
-test('check reports topics that exist here and missing ACL support, and changes nothing', async () => {
+test('mirror check reports topic name conflicts and a source without an authorizer', async () => {
   await Promise.all([source.createTopics(['both', 'large']), target.createTopics(['both'])]);
   await source.produce('large', Array(4).fill('x'.repeat(500_000)));
   const printed = await millrace.run(`mirror check --from ${source.address} --topics both,large,typo --acls`, 1);
@@ -144,7 +144,7 @@ test('check reports topics that exist here and missing ACL support, and changes 
   assert.match(await millrace.run(slow, 1), /A pattern takes too long/);
 });
 
-test('recover shows the loss first, and then skips or copies again', async () => {
+test('mirror recover shows the data loss before it skips offsets or recopies a topic', async () => {
   await source.createTopics(['gap-recreated']);
   await mirrored('gap', '--topics gap-recreated --refresh-interval 200ms');
   await millrace.run('mirror pause gap');
@@ -194,7 +194,7 @@ test('a promotion that times out or is interrupted leaves the mirror running', a
   assert.equal((await readMirrorStatus(own, 'busy')).definition.version, 1);
 });
 
-test('status shows a cutover that ended after the mirror had stopped, and the next command finishes it', async () => {
+test('status reports a stopped mirror with read-only topics, and promote completes the cutover', async () => {
   await until(async () => (await valuesOf('busy')).length === 4);
   await setMirrorState(own, 'busy', 'STOPPED');
   assert.match(await millrace.run('mirror status busy', 1), /still read-only: busy.\n.*mirror promote busy/);

@@ -63,7 +63,7 @@ test('a topic that the source does not list blocks a promotion until it is waive
   assert.doesNotMatch(printed, /All records/);
 });
 
-test('a migrated group is never rewound, but copied offsets follow a reset at the source', async () => {
+test('a migrated group is never rewound, but other groups follow an offset reset at the source', async () => {
   await east.fill('moved');
   for (const group of ['early', 'reset']) await east.commit(group, 'moved', 2);
   await mirror('moved');
@@ -122,7 +122,7 @@ test('topics are promoted and failed over one by one, while the others are still
   assert.deepEqual([await west.text('stage1'), await west.text('stage2')], ['abcx', 'abcd']);
 });
 
-test('a second attempt is refused until its topics are resumed', async () => {
+test('previously promoted topics must be resumed before they can be promoted again', async () => {
   await east.fill('again');
   await mirror('again');
   await west.promote('again');
@@ -138,7 +138,7 @@ test('a second attempt is refused until its topics are resumed', async () => {
   assert.equal(await west.text('again'), 'abcde');
 });
 
-test('destination retention deletes nothing that the source has, and a higher log start offset blocks a promotion', async () => {
+test("a mirror keeps the source's retention, and a higher log start offset blocks a promotion", async () => {
   const configs = { 'retention.ms': 60_000, 'internal.segment.bytes': 100 };
   await using patient = await OperatedSite.start({
     'log.retention.check.interval.ms': 3_600_000,
@@ -166,7 +166,7 @@ test('destination retention deletes nothing that the source has, and a higher lo
   assert.match(await west.promote('aged --waive-log-start aged'), /except for:\n +the oldest records of: aged/);
 });
 
-test('a topic that cannot be mirrored fails create, status, doctor and the metrics, and a paused mirror lags', async () => {
+test('create, status, doctor and the metrics report a topic that cannot be mirrored', async () => {
   await Promise.all([east.fill('sick'), east.fill('sick-both'), west.fill('sick-both')]);
   assert.match(await mirror('sick', '--replication-factor 3', 1), /cannot copy 2 selected topics/);
   await west.run('mirror alter sick --no-replication-factor');
@@ -181,7 +181,7 @@ test('a topic that cannot be mirrored fails create, status, doctor and the metri
   await untilMetric('lag_seconds', { mirror: 'sick', topic: 'sick' });
 });
 
-test('an excluded topic leaves the mirror, and one that no longer matches the patterns blocks a promotion', async () => {
+test('a topic that no longer matches the patterns blocks a promotion, unless it is excluded', async () => {
   for (const topic of ['leave', 'leave-excluded', 'leave-lost', '__canary-leave']) await east.fill(topic);
   assert.match(await mirror('leave', '--topics .*leave'), /begins with __ selects these topics: __canary-leave/);
   await west.run('mirror alter leave --topics leave --exclude-topics leave-excluded');
@@ -204,7 +204,7 @@ test('apply splits patterns at commas, as the flags do', async (t) => {
   assert.doesNotMatch(await west.run(`apply ${file}`), /start-time/);
 });
 
-test('the fence waits for the groups, shows in status, is not copied, and is removed by unfence', async () => {
+test("--fence waits until the source's groups are empty, and unfence removes only its own ACLs", async () => {
   for (const topic of ['fence', 'fence-frozen']) await east.fill(topic);
   const [fence, frozen, wildcard] = [
     'deny User:* Write Topic fence',
@@ -276,7 +276,7 @@ test("--start-time skips older records except in compacted topics, and the sourc
   await west.cluster.produce('since', [{ value: 'ahead', timestampMs: nowMs + 7_200_000 }]);
 });
 
-test('a mirrored topic is tiered at the destination, and its tier follows the log start offset', async () => {
+test("a mirrored topic is tiered at the destination, and follows the source's log start offset", async () => {
   await east.cluster.createTopics({ huge: { partitions: 1, configs: { 'segment.bytes': 1 << 20 } } });
   for (let count = 0; count < 12; count++) await east.cluster.produce('huge', [{ value: randomBytes(400_000) }]);
   await mirror('huge', '--local-retention 1kB');

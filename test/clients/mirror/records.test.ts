@@ -119,7 +119,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await reaches('partitions', { state: 'FAILED' }, (value) => value === 2);
   });
 
-  test('copies a backlog that needs several fetches and appends, and a batch that is larger than both', async () => {
+  test('copies a large backlog, including a batch that exceeds the fetch and append size limits', async () => {
     await east.createTopics({ bulk: { partitions: 6, configs: { 'max.message.bytes': 8 << 20 } } });
     await using producer = source.producer();
     const sizes = [5 << 20, ...Array(24).fill(700_000)];
@@ -130,7 +130,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await mirrored('bulk');
   });
 
-  test('fetches many partitions in several sessions, and a new topic beside them', async () => {
+  test('copies a topic with 800 partitions, and picks up a new topic', async () => {
     await east.createTopics({ wide: { partitions: 800 } });
     await millrace.run(`mirror create wide --from ${east.address} --topics wide.* --refresh-interval 200ms`);
     await east.createTopics(['wider']);
@@ -174,7 +174,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await mirrored('closed');
   });
 
-  test('keeps the outcomes of transactions; a failover aborts the open one and forgets its producers', async () => {
+  test('preserves transaction outcomes, and aborts the open transaction on failover', async () => {
     await east.createTopics(['paid']);
     await mirror('paid');
     const producer = new RawProducer(source, 'payer', 'paid');
@@ -233,7 +233,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     assert.deepEqual(await valuesIn('later', { count: 4 }), ['now', 'soon', 'next', 'tomorrow']);
   });
 
-  test('reads a tiered source, refuses tiering without a tier here, and can be backed up and restored', async (t) => {
+  test('copies a tiered topic to a cluster without tiered storage, where it can be backed up', async (t) => {
     await source.admin.createTopic({ name: 'old', partitions: 1, configs: { ...tieredAtOnce, 'retention.ms': '-1' } });
     const topic = new TieredTopic(source, 'old', tier);
     await topic.write(50);
@@ -256,7 +256,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     );
   });
 
-  test('keeps a deleted topic, and appends nothing of a recreated one until the operator decides', async () => {
+  test('keeps a topic that the source deletes, and copies a recreated topic only after recover', async () => {
     const forever = { configs: { 'retention.ms': -1 } };
     await east.createTopics({ again: forever });
     await east.produce('again', ['first']);
@@ -272,7 +272,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await mirrored('again');
   });
 
-  test('stops when retention overtakes it, and skips only when told to', async () => {
+  test('fails when the source deletes records before they are copied, and skips them on recover', async () => {
     await east.createTopics({ short: { configs: { 'retention.ms': -1 } } });
     await east.produce('short', ['a']);
     await mirror('short');
@@ -287,7 +287,7 @@ describe('a mirror', { concurrency: 3 }, () => {
     await mirrored('short');
   });
 
-  test('stops when it may have missed a tombstone, and then copies the topic again', async () => {
+  test('fails when it may have missed a tombstone, and recopies the topic on recover', async () => {
     const configs = {
       'cleanup.policy': 'compact',
       'delete.retention.ms': 0,

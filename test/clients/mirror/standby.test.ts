@@ -32,7 +32,7 @@ async function failOver(site: OperatedSite, name: string): Promise<void> {
   await site.run(`mirror delete ${name}`);
 }
 
-test('a failure and the lag survive alter and a restart, even when the source is gone', async () => {
+test("a partition's failure and lag survive mirror alter and a restart, even if the source is down", async () => {
   await using doomed = await start();
   const configs = {
     'cleanup.policy': 'compact',
@@ -72,7 +72,7 @@ test('a failure and the lag survive alter and a restart, even when the source is
   await untilStored(/^table\/partitions\/table-0 null/);
 });
 
-test('without its stored state, the lag of a standby is unknown', async () => {
+test("a failover reports the lag as unknown if the mirror's state topic was deleted", async () => {
   await east.fill('lost');
   await mirror('lost');
   await untilStored(/^lost\/partitions.*"endOffset":3/);
@@ -85,7 +85,7 @@ test('without its stored state, the lag of a standby is unknown', async () => {
   assert.doesNotMatch(report, /0 records/);
 });
 
-test('retention at the source fails neither a first copy nor an empty log, and the gap is reported', async () => {
+test('retention at the source does not fail an initial copy or an empty log, and the gap is reported', async () => {
   await east.cluster.createTopics({ first: { partitions: 1 } });
   for (let count = 0; count < 4; count++) await east.cluster.produce('first', [{ value: randomBytes(500_000) }]);
   const purge = (offset: number) => east.client.admin.deleteRecords([{ topic: 'first', partition: 0, offset }]);
@@ -104,7 +104,7 @@ test('retention at the source fails neither a first copy nor an empty log, and t
   assert.equal(await west.text('first'), 'b');
 });
 
-test('a drill is undone, and a tiered topic fails back twice, with its offsets lowered', async () => {
+test('a tiered topic fails back repeatedly, truncating diverged records and lowering group offsets', async () => {
   await east.fill('drill', { ...tieredAtOnce, 'retention.ms': -1 });
   await mirror('drill');
   let expected = 'abc';

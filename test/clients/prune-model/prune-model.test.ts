@@ -10,7 +10,7 @@ import { PruneTrials } from './trial.ts';
 const { MILLRACE_SEEDS: seeds, MILLRACE_MINUTES: minutes } = process.env;
 const [first, last = first] = seeds?.split('-').map(Number) ?? [1, minutes ? Infinity : byLength(12, 400)];
 
-test('a prune agrees with the model of each format', { timeout: Infinity }, async (t) => {
+test("apply --prune deletes exactly what each format's own tool would", { timeout: Infinity }, async (t) => {
   const trials = await PruneTrials.start(t);
   const endMs = performance.now() + 60_000 * Number(minutes ?? Infinity);
   const total = { kept: 0, deleted: 0 };

@@ -50,7 +50,7 @@ function valuesOf(client: Client, topic: string): Promise<string[]> {
 }
 
 export function testPointsInTime(stage: () => RestoreFixture): void {
-  test('--at takes configuration and deleted or pruned offsets from that time, and names what changed', async () => {
+  test('--at restores the configs and group offsets of that time, and reports later changes', async () => {
     const { client, place, write, backUp, restore } = await begin(stage(), 'mistake', { 'retention.ms': '-1' });
     const commit = (group: string, offset: number) =>
       setGroupOffsets(client, group, [{ ...firstPartition('mistake'), offset }]);
@@ -76,7 +76,7 @@ export function testPointsInTime(stage: () => RestoreFixture): void {
     assert.equal(await offsetIn('busy', 'pruned'), 1);
   });
 
-  test('--at refuses by default if compaction has removed the values of that time, and suggests the earlier backup', async () => {
+  test('--at fails if compaction has removed records of that time, and suggests an earlier backup', async () => {
     const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
     const { client, write, backUp, restore, refused } = await begin(stage(), 'people', configs);
     await write('stale', { key: 'ada' });
@@ -128,7 +128,7 @@ export function testDamageAndNotes(stage: () => RestoreFixture): void {
     assert.match(await refused('--at 2020-01-01'), /none from that time or before/);
   });
 
-  test('a missing, short or changed segment stops a restore before it writes, but the others can still be restored', async () => {
+  test('a missing or corrupt segment stops a restore, unless --accept-differences is given', async () => {
     const { client, place, write, backUp, restore, refused } = await begin(stage(), 'torn');
     const raw = new RawProducer(client, 'torn', 'torn');
     const identity = await eventually(() => raw.init().then((given) => given.errorCode === 0 && given));
@@ -159,7 +159,7 @@ export function testDamageAndNotes(stage: () => RestoreFixture): void {
     }
   });
 
-  test('a note names the subject that a renamed topic lacks', async () => {
+  test('a restore under a new topic name reports the schema subject that the topic will need', async () => {
     const { backUp, restore } = await begin(stage(), 'checked', { 'confluent.value.schema.validation': 'true' });
     await backUp();
     assert.match(await restore('--as renamed --dry-run'), /only with a schema of renamed-value/);
@@ -167,7 +167,7 @@ export function testDamageAndNotes(stage: () => RestoreFixture): void {
 }
 
 export function testNeedOfFlag(stage: () => RestoreFixture): void {
-  test('restoring an empty or older topic with another needs an override only if a transaction may be split', async () => {
+  test('restoring topics from different backups needs an override only if a transaction may be split', async () => {
     const { client, millrace } = stage();
     const { place, write } = await begin(stage(), 'pair-early');
     await client.admin.createTopic({ name: 'pair-late', partitions: 1 });

@@ -126,7 +126,7 @@ test('after an instant restore, every replica can lead and serve the records fro
   assert.deepEqual(globSync(join(place, 'segments/**/*.log')), files);
 });
 
-test('a note reports fewer replicas than the default, and --replication-factor sets the count', async () => {
+test('a restore reports a replication factor below the default, and --replication-factor overrides it', async () => {
   await client.admin.createTopic({ name: 'single', partitions: 1, replicationFactor: 1 });
   await millrace.run(`backup create --to ${tier}/single --topics single`);
   const line = `backup restore --from ${tier}/single --topics single --as triple`;

@@ -13,7 +13,7 @@ test("a restore that creates no topic still skips the lost cluster's producer ID
   await using site = await Site.start(false);
   const { client, millrace } = site;
   const assertSkips = async (more: string): Promise<void> => {
-    // The broker now holds a block of low ids.
+    // The broker now holds a block of low producer IDs.
     const [before, topics] = [await newProducerId(site), await site.topicNames()];
     await millrace.run(`backup create --to ${place}`);
     assert.doesNotMatch(await millrace.run(`backup restore --from ${place} ${more}`), /Warning/);

@@ -332,7 +332,7 @@ test('after a total loss, everything is restored to a new node', async () => {
   assert.deepEqual(await values(), ['soon', 'next']);
 });
 
-test('a cluster with tiered storage serves the records from the backup, and copies only what --at splits', async () => {
+test('with tiered storage, a restore serves records directly from the backup', async () => {
   const topic = `random-${seeds[0]}`;
   const printed = await restore(`--topics ${topic} --as borrowed`);
   assert.match(printed, /at once.*Pin .* 0 B were copied/s);
@@ -351,7 +351,7 @@ test('a cluster with tiered storage serves the records from the backup, and copi
   }
 });
 
-test('--cluster skips the newer backups of another cluster, and without it a warning names both', async () => {
+test('a restore warns of backups from several clusters, unless --cluster selects a cluster', async () => {
   const oldest = JSON.parse(await millrace(`backup list --from ${place} --format json`))[0];
   const { id } = JSON.parse(await backUp('--topics state --format json'));
   const plan = (more: string, status = 0) => restore(`--topics state --as other --dry-run ${more}`, status);

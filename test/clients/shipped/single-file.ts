@@ -112,7 +112,7 @@ millrace.metrics.listener=\nmillrace.http.listeners=\n`;
     }
   });
 
-  test('repairs its unpacked files, and refuses a folder that others can change', async (t) => {
+  test('repairs its unpacked files, and refuses a directory that other users can write to', async (t) => {
     const user = newUser(t);
     if (user === null) return;
     const { program, cwd, env, run, output, cache } = user;

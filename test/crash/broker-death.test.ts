@@ -25,7 +25,7 @@ await eventually(() => tryCreateTopic(places[0].port, topic, 3, { replicas: 3 })
 let died: ClusterNode | undefined;
 
 for (const role of ['a broker', 'the node of the active controller'] as const) {
-  test(`kill -9 of ${role}: its leaderships move without waiting for its session`, async (t) => {
+  test(`after kill -9 of ${role}, new leaders are elected before its session expires`, async (t) => {
     await eventually(
       async () => (new Set(await leaders(places[0]!)).size === 3 ? true : null),
       'a leadership everywhere',

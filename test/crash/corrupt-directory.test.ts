@@ -12,7 +12,7 @@ import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const flipped = byLength(/(meta\.properties|\.log|quorum-state|partition\.metadata)$/, /./);
 
-test('the node serves all records, or names the corrupt file and leaves it as it is', async (t) => {
+test('after a bit flip, the node serves all records or reports the corrupt file without changing it', async (t) => {
   const node = await startMillrace({ properties: { 'millrace.shards.min': '1', 'num.io.threads': '1' } }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('orders');

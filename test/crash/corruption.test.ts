@@ -68,29 +68,23 @@ test('corruption of real files', async (t) => {
     assert.equal((await scrape(metricsPort!)).sum('millrace_repaired_ranges_total'), batchHeaderBytes);
   });
 
-  await t.test(
-    'a record without an intact replica is reported everywhere, with the command that discards it',
-    async () => {
-      for (const id of [1, 2]) flip(pathOf(id), at + batchHeaderBytes + 2, 0);
-      const command = 'scrub accept-loss orders --partition 0 --offsets 5-5';
-      const scrubbed = await millrace('scrub');
-      assert.equal(scrubbed.code, 1);
-      for (const { stdout, stderr } of [scrubbed, await millrace('status'), await millrace('doctor')]) {
-        assert.ok((stdout + stderr).includes(command), stdout + stderr);
-      }
-      await until(async () => (await scrape(metricsPort!)).sum('millrace_unrepaired_ranges') === 1);
-      await until(() => /"orders-0","firstOffset":5,"lastOffset":5.*are lost/.test(cluster.node(1).running.output()));
-      assert.match((await millrace(command.replace('5-5', '6-9'))).stderr, /nothing was discarded/);
-      const accepted = await millrace(command);
-      assert.equal(accepted.code, 0, accepted.stdout + accepted.stderr);
-      for (const id of [1, 2]) {
-        assert.deepEqual(
-          splitBatches(new Uint8Array(readFileSync(pathOf(id)))).toSpliced(5, 1),
-          batches.toSpliced(5, 1),
-        );
-      }
-      assert.equal((await millrace('consume orders')).stdout.trim().split('\n').length, batches.length - 1);
-      assert.match((await millrace('scrub --topic orders')).stdout, /No corruption was found/);
-    },
-  );
+  await t.test('a record without an intact replica is reported by scrub, status, doctor and the metrics', async () => {
+    for (const id of [1, 2]) flip(pathOf(id), at + batchHeaderBytes + 2, 0);
+    const command = 'scrub accept-loss orders --partition 0 --offsets 5-5';
+    const scrubbed = await millrace('scrub');
+    assert.equal(scrubbed.code, 1);
+    for (const { stdout, stderr } of [scrubbed, await millrace('status'), await millrace('doctor')]) {
+      assert.ok((stdout + stderr).includes(command), stdout + stderr);
+    }
+    await until(async () => (await scrape(metricsPort!)).sum('millrace_unrepaired_ranges') === 1);
+    await until(() => /"orders-0","firstOffset":5,"lastOffset":5.*are lost/.test(cluster.node(1).running.output()));
+    assert.match((await millrace(command.replace('5-5', '6-9'))).stderr, /nothing was discarded/);
+    const accepted = await millrace(command);
+    assert.equal(accepted.code, 0, accepted.stdout + accepted.stderr);
+    for (const id of [1, 2]) {
+      assert.deepEqual(splitBatches(new Uint8Array(readFileSync(pathOf(id)))).toSpliced(5, 1), batches.toSpliced(5, 1));
+    }
+    assert.equal((await millrace('consume orders')).stdout.trim().split('\n').length, batches.length - 1);
+    assert.match((await millrace('scrub --topic orders')).stdout, /No corruption was found/);
+  });
 });

@@ -11,7 +11,7 @@ import { lives } from './states/lives.ts';
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
 
 for (const { name, life, everyNthStep = sampled.everyNthStep } of lives) {
-  test(`crash states: ${name}`, async (t) => {
+  test(`recovery succeeds from every crash state: ${name}`, async (t) => {
     const { states, killed, steps } = await explore(name, life, seed, byLength({ ...sampled, everyNthStep }, sampled));
     t.diagnostic(`${states} states of ${steps} steps, ${killed} more after a kill`);
     assert.ok(states > 100 && killed > 50, `${states} states, ${killed} kills`);

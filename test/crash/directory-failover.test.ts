@@ -104,7 +104,7 @@ async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): P
   assert.equal((await atBroken.read('alone')).length, 1);
 }
 
-test('produces do not wait for followers whose directory has failed, which stay out of the ISR', async (t) => {
+test('a follower with a failed log directory leaves the ISR without delaying produce requests', async (t) => {
   const home = tempDirFor(t);
   const data = [join(home, 'a'), join(home, 'b')];
   const [atSoundPort, atBrokenPort] = await freePorts(2);

@@ -56,7 +56,7 @@ async function held(node: EmbeddedNode): Promise<number> {
 
 const node = await EmbeddedNode.start({ after });
 
-test('400 connections that send a byte at a time block no other client, and use memory in proportion to the bytes received', async () => {
+test('400 connections that send a byte at a time block no other client and use little memory', async () => {
   await createTopic(node.port, 'dripped', 2);
   const before = resourcesInUse(await node.quietStats());
   const sockets = await Promise.all(Array.from({ length: 400 }, () => openSocket(node.port)));

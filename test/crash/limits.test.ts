@@ -11,11 +11,11 @@ const apiVersions = { key: 18, version: 3 } as const;
 const incrementalAlterConfigs = { key: 44, version: 1 } as const;
 const brokerResource = 4;
 
-test('connections beyond max.connections wait for room on any thread, and are released if they disconnect', async (t) => {
+test('connections beyond max.connections wait for a free slot, and leak nothing if they disconnect', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'max.connections': '5' } });
   const before = resourcesInUse(await node.quietStats());
   const clients = await connected(node, 5);
-  // Open more connections than there will be room for, on both threads.
+  // Open more connections than there will be free slots, on both threads.
   const late = await Promise.all(Array.from({ length: 20 }, () => TestConnection.connect(node.port)));
   const served: TestConnection[] = [];
   const outcomes = Promise.allSettled(

@@ -70,7 +70,7 @@ for (const [fault, configs] of [
   ['write', {}],
   ['sync', { 'flush.messages': '1' }],
 ] as [Fault, Record<string, string>][]) {
-  test(`a directory whose ${fault} fails goes offline alone, and comes back with a restart`, async (t) => {
+  test(`a failed ${fault} takes only its log directory offline, until the next restart`, async (t) => {
     const directories = directoriesFor(t, 2);
     const [, broken, healthy] = directories;
     const node = await start(t, directories, { program: faultyNode });

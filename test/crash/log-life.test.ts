@@ -61,7 +61,7 @@ test('a segment rolls when segment.ms has elapsed', async (t) => {
   assert.equal(names(node, 'rolling-0').filter((name) => name.endsWith('.log')).length, 3);
 });
 
-test('the log start offset from DeleteRecords survives a restart, and a kill once it is checkpointed', async (t) => {
+test('a log start offset set by DeleteRecords survives a restart, and kill -9 once checkpointed', async (t) => {
   const properties = { 'log.flush.start.offset.checkpoint.interval.ms': '100' };
   const node = await startMillrace({ properties }, t);
   const client = await NodeClient.connect(node.port, t);

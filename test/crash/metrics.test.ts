@@ -46,7 +46,7 @@ async function untilHealth(port: number, status: number, reasons: readonly strin
   }, `${status} for the reasons: ${reasons.join()}`);
 }
 
-test('a private API is counted under its own name, not under the API that carries it', async (t) => {
+test('a private API has its own request metrics, separate from the Kafka API that carries it', async (t) => {
   const { node, port } = await embedded(t);
   await using client = await connect({ bootstrap: `127.0.0.1:${node.port}` });
   const to = { node: (await client.admin.nodes())[0]! };

@@ -126,7 +126,7 @@ test('a throttled move is visible, can be redirected or cancelled, and resumes a
   assert.equal(records.length, 600);
 });
 
-test('a directory failure aborts only the moves to that directory, and no move starts while it is offline', async (t) => {
+test('a directory failure aborts moves to that directory, and new moves are rejected', async (t) => {
   const { client, paths } = await start(t, { program: faultyNode });
   const [a, b, c] = paths;
   await makeLog(client, 't', a, 60);

@@ -44,7 +44,7 @@ function flipByte(path: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-test('flush.messages moves the recovery point, and only what lies beyond it is verified after a kill', async (t) => {
+test('flush.messages advances the recovery point, and recovery verifies only the records after it', async (t) => {
   const node = await startMillrace({ properties: often }, t);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('flushed', 1, { configs: { 'flush.messages': '1', 'segment.bytes': '1048576' } });

@@ -70,7 +70,7 @@ function logText({ running }: ClusterNode, topic: string, partition: number): st
   return segments.map((name) => readFileSync(join(directory, name), 'latin1')).join('');
 }
 
-test('after two of three brokers are killed, the last has every acknowledged record, and min.insync.replicas=2 blocks further acknowledgements', async (t) => {
+test('losing two of three brokers loses no acknowledged record, and min.insync.replicas is enforced', async (t) => {
   const brokers = await startBrokers(t);
   const last = brokers[0]!;
   await createTopic(last.place.port, open, replicas.length, { replicas, configs: { 'min.insync.replicas': '1' } });

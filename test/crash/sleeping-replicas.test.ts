@@ -29,7 +29,7 @@ async function untilGaugesAreFresh(port: number): Promise<void> {
   await until(async () => (await idleTimes()).every((value, shard) => value !== before[shard]), 'the gauges are fresh');
 }
 
-test('partitions sleep on all replicas, keep their records when a leader is killed or loses its files, and wake on the next record', async (t) => {
+test('sleeping partitions lose no records when their leader is killed or loses its files', async (t) => {
   const places = await freeNodePorts(3);
   const ports = await freePorts(3);
   const nodes = places.map((place, at) => {

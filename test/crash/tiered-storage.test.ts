@@ -88,7 +88,7 @@ test("the store's settings are neither described nor logged", async () => {
   assert.doesNotMatch(described + cluster.node(1).running.output(), /hunter2/);
 });
 
-test('a leader is killed during an upload, and a topic is deleted while it is down', async () => {
+test('a new leader finishes tiering and topic deletion after the old leader is killed mid-upload', async () => {
   const [kept, deleted] = [await create('kept', 2), await create('deleted', 2)];
   for (const topic of [kept, deleted]) await topic.write(100);
   for (const topic of [kept, deleted]) await topic.untilOnlyRemote();
@@ -165,7 +165,7 @@ test('a compacted topic in the tier has the last value of each key, and its tomb
   assert.deepEqual(read, ['b=1', 'a=2', 'c=1', 'b', 'c=3', 'd=1']);
 });
 
-test('the list of segments is protected, and is rebuilt from the store when it has lost its records', async () => {
+test('__remote_log_metadata cannot be deleted, and can be rebuilt from the remote store', async () => {
   const name = '__remote_log_metadata';
   const topic = await create('unlisted', 1);
   for (const count of [100, 50]) {

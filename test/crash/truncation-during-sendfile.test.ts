@@ -18,7 +18,7 @@ import { callOnce, wasClosed } from '../support/clients/test-connection.ts';
 import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
-test('a consumer whose records are truncated in mid-response gets all of them or is disconnected', async (t) => {
+test('a fetch response is either intact or aborted if the log is truncated while it is sent', async (t) => {
   const places = await freeNodePorts(2);
   const voters = places.slice(0, 1);
   // Slow brokers never time out here.

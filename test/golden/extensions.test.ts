@@ -61,7 +61,7 @@ test('JSON may omit fields that release f2bcebd7 did not send, and may include f
   assert.partialDeepStrictEqual(decoded, { tierStatus: { total: { segmentCount: 16, unlistedOffsets: 0 } } });
 });
 
-test('only an extensible extension may have trailing bytes', async () => {
+test('trailing bytes are accepted only in extensions that are declared extensible', async () => {
   const wakeList = overTheWire(
     await codecNamed('OffsetForLeaderEpochResponse'),
     withTag(0x4d57, Uint8Array.of(0, 7, 1, 1, 99)),
@@ -72,7 +72,7 @@ test('only an extensible extension may have trailing bytes', async () => {
   assert.throws(() => overTheWire(hold, withTag(0x4d42, Uint8Array.of(0, 1, 2)), 2), { reason: 'trailing-bytes' });
 });
 
-test('unknown tagged fields are kept beside an extension, and a version without tagged fields rejects one', async () => {
+test('an extension preserves unknown tagged fields, and needs a flexible message version', async () => {
   const codec = await codecNamed('DescribeGroupsRequest');
   const unknownTaggedFields = [1, 0x5000].map((tag) => ({ tag, data: Uint8Array.of(1) }));
   const request = { includeRebalances: true, unknownTaggedFields };

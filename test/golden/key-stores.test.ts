@@ -149,7 +149,7 @@ describe('certificates are treated as in Java', () => {
   };
 
   asJava(
-    'reads the key and its chain from what keytool writes, now, before Java 8u301, and as JKS and JCEKS',
+    'reads the key and its chain from current and pre-8u301 PKCS12 stores, and from JKS and JCEKS stores',
     async () => {
       for (const name of ['key-new.jks', 'key-old.jks', 'key-java.jks', 'key.jceks']) {
         const entry = await readKeyStore(store(name));
@@ -165,17 +165,17 @@ describe('certificates are treated as in Java', () => {
     }
   });
 
-  asJava("trusts only a key's own certificate, where a key store serves as trust store", async () => {
+  asJava("trusts only the key's own certificate if a key store is used as a trust store", async () => {
     assert.deepEqual(await readTrustStore(store('key-new.jks')), [new X509Certificate(certificate).toString()]);
   });
 
-  asJava('a JKS key may have a password of its own, and what the store trusts is read without any', async () => {
+  asJava('a JKS key may have its own password, and trusted certificates need no password', async () => {
     const entry = await readKeyStore({ ...store('both-java.jks'), keyPassword: 'schlüssel 键' });
     assert.deepEqual(entry, { key, chain: `${certificate}${authority.certificate}` });
     assert.deepEqual(await readTrustStore(store('both-java.jks', null)), [authority.certificate, certificate]);
   });
 
-  asJava('a JKS file that is truncated or has a changed byte is refused, or read as it was', async () => {
+  asJava('a truncated or corrupt JKS file never yields a wrong key', async () => {
     const whole = readFileSync(join(directory, 'key-java.jks'));
     for (let at = 0; at < whole.length; at += 3) {
       for (const bytes of [whole.subarray(0, at), whole.with(at, whole[at]! ^ 0x81)]) {
@@ -190,7 +190,7 @@ describe('certificates are treated as in Java', () => {
     }
   });
 
-  asJava('says what is wrong: the password, the lack of one, and a secret key', async () => {
+  asJava('reports a wrong password, a missing password and an unsupported secret key', async () => {
     const refused = (name: string, password: string | null, message: RegExp): Promise<void> =>
       assert.rejects(
         readKeyStore(store(name, password)),
@@ -211,7 +211,7 @@ describe('certificates are treated as in Java', () => {
     await refused('trust-new.jks', 'changeit', /has no private key/);
   });
 
-  asJava('shows the names of certificates in the same form', () => {
+  asJava('formats distinguished names identically', () => {
     for (const [index, name] of names.entries()) {
       const [bytes = '', text = ''] = responses[index]!.split(' ');
       assert.equal(nameText(element(Buffer.from(bytes, 'base64'))), decoded(text.slice(1)), name);
@@ -222,7 +222,7 @@ describe('certificates are treated as in Java', () => {
     }
   });
 
-  asJava('maps names to users by the same rules', () => {
+  asJava('maps distinguished names to principals by the same rules', () => {
     for (const [index, [text, name]] of allRules.entries()) {
       const response = responses[names.length + subjects.length + index]!;
       const expected = response === '-' ? null : decoded(response.slice(1));

@@ -11,14 +11,14 @@ test('acknowledged records always stay readable: seeds 1 to 100', (t) =>
 
 const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],
-  [514_576, 'a generation has one assignment, also if its record is lost with a second coordinator'],
-  [757_633, 'a record wakes all replicas, also at a leader that no client has asked since its power failure'],
-  [795_025, 'a paused node with a failed disk starts again while it writes a snapshot'],
-  [552_505, 'a snapshot is installed while the metadata log is read'],
-  [561_868, "a turned bit in a batch's epoch does not name a snapshot"],
-  [864_945, 'a static member keeps its place if its time for giving partitions up ends while its restart waits'],
-  [911_704, 'a group has members in the end, although its static members leave after the calm has begun'],
-  [971_996, 'a partition has one owner, also while a paused broker has not heard of its topic'],
+  [514_576, 'a generation has one assignment, even if a second coordinator failure loses its record'],
+  [757_633, 'a record wakes all replicas, even if the leader has had no request since a power failure'],
+  [795_025, 'a paused node with a failed disk can restart while it is writing a snapshot'],
+  [552_505, 'a follower can install a snapshot while its metadata log is being read'],
+  [561_868, "a flipped bit in a batch's epoch does not end up in a snapshot ID"],
+  [864_945, 'a static member is not removed if its revocation times out while its restart is pending'],
+  [911_704, 'a group ends with members, even if its static members leave after the faults have stopped'],
+  [971_996, "a partition has one owner, even while a paused broker lacks the topic's metadata"],
 ] as const;
 
 for (const [seed, name] of foundFaults) {

@@ -7,5 +7,5 @@ import { range } from './run-seeds.ts';
 test('under faults, no share group record is locked twice, lost or delivered beyond its limit', (t) =>
   assertSeedsPass(t, range(1, byLength(2, 300)), { withData: true, withShares: true }));
 
-test('a seed in the streams group range also works for share groups', (t) =>
+test('share group invariants hold for a seed that also runs a streams group', (t) =>
   assertSeedsPass(t, [firstStreamsSeed], { withData: true, withShares: true }));

@@ -14,12 +14,12 @@ test('a transaction completes in all its partitions even if the next coordinator
   assert.deepEqual(failures.map(describeFailure), []);
 });
 
-test('a producer initialized by the previous coordinator may be unable to continue', async () => {
+test('the checkers allow a producer to fail if the previous coordinator initialized it', async () => {
   const { failures } = await runSeeds([52_464, 119_639], () => {}, { withTransactions: true });
   assert.deepEqual(failures.map(describeFailure), []);
 });
 
-test('a stale coordinator may reject a producer, even if it has been re-elected', async () => {
+test('the checkers allow a stale coordinator to reject a producer, even after re-election', async () => {
   const { failures } = await runSeeds([560_583, 724_067], () => {}, { withTransactions: true });
   assert.deepEqual(failures.map(describeFailure), []);
 });

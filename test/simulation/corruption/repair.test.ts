@@ -43,7 +43,7 @@ for (const [field, byte] of Object.entries({
   });
 }
 
-test('only offsets that no replica has are reported and accepted as lost', async () => {
+test('only offsets without an intact replica are reported as lost and can be discarded', async () => {
   const world = await clusterWithRecords();
   const { cluster } = world;
   for (const [id, offset] of [
@@ -92,7 +92,7 @@ test('no loss is accepted while a replica is down, and the finding survives a re
   assert.deepEqual(await world.consume(1), world.committed);
 });
 
-test("the loss of an unreplicated log's last batch can be accepted, but not that of a transaction marker", async () => {
+test('accept-loss discards the last batch of an unreplicated log, but not a transaction marker', async () => {
   const world = await clusterWithRecords({ nodes: 1 });
   await world.flip(1, 58);
   assert.deepEqual(await world.scrub(1), ['58-59 lost']);
@@ -105,7 +105,7 @@ test("the loss of an unreplicated log's last batch can be accepted, but not that
   assert.deepEqual(await accept(world, 1, 61, 61), ['61-61 lost']);
 });
 
-test('an unrepairable leader hands over to verified replicas, and is rebuilt when possible', async () => {
+test('a leader with an unrepairable log yields to a verified replica, and is rebuilt when space allows', async () => {
   const world = await clusterWithRecords({ isCompacted: true });
   const { cluster } = world;
   await world.allowRebuilds();
@@ -169,7 +169,7 @@ for (const [name, cleaned, offset] of [
   ['lacks the tombstone', 2, 2],
   ['still has the record', 1, 0],
 ] as const) {
-  test(`a copy that ${name} does not bring back a deleted key`, async () => {
+  test(`a repair from a replica that ${name} does not resurrect a deleted key`, async () => {
     const world = await ScrubbedCluster.start({ nodes: 2, isCompacted: true, deleteRetentionMs: 0 });
     await world.write(['deleted', 'a']);
     await world.write(['-deleted', 'b']);
@@ -191,7 +191,7 @@ for (const [name, cleaned, offset] of [
   });
 }
 
-test('a loss is accepted only if every transaction keeps its outcome', async () => {
+test("accept-loss discards records only if no transaction's outcome would change", async () => {
   for (const lost of ['commit', 'abort', null] as const) {
     for (const next of ['commit', 'abort', null] as const) {
       const world = await ScrubbedCluster.start({ nodes: 1 });

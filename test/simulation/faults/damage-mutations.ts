@@ -2,7 +2,7 @@ import type { Mutation } from '../mutations/list.ts';
 
 export const damageMutations: readonly Mutation[] = [
   {
-    name: 'a log that opens shorter than it was closed serves',
+    name: 'a log that lost records while it was closed is still served',
     file: 'engine/replica/damaged-logs.ts',
     from: 'if (missing === null) return null;',
     to: 'if (missing !== undefined) return null;',

@@ -18,7 +18,7 @@ export const handoffMutations: readonly Mutation[] = [
     withHandoffs: true,
   },
   {
-    name: 'a fetch that meets a handoff is not repeated',
+    name: 'a fetch that races with a handoff is not retried',
     file: 'engine/shard/fetch/fetch-router.ts',
     from: 'this.placement.version !== 0 && this.wasRacedByHandoff(round)',
     to: 'false',

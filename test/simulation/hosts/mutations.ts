@@ -18,7 +18,7 @@ export const hostMutations = [
     to: '',
   },
   {
-    name: 'voters wait for the fetch time-out of a vanished leader',
+    name: 'voters wait for the full fetch timeout of an unreachable leader',
     file: 'engine/raft/responses.ts',
     from: 'role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, soonerMs + spreadMs(core));',
     to: '',

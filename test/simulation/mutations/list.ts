@@ -47,14 +47,14 @@ export const mutations: readonly Mutation[] = [
     seeds: 400,
   },
   {
-    name: 'a pre-vote is granted to whoever asks, and so is the vote',
+    name: 'votes and pre-votes are granted to candidates with outdated logs',
     file: 'engine/raft/requests.ts',
     from: 'request.lastEpoch > end.epoch || (request.lastEpoch === end.epoch && request.lastOffset >= end.offset);',
     to: 'request.lastEpoch >= 0;',
     seeds: 200,
   },
   {
-    name: 'a fetch acknowledges what is not flushed',
+    name: 'a fetch acknowledges unflushed records',
     file: 'engine/raft/poll.ts',
     from: 'if (core.flushedOffset < core.end.offset) return;',
     to: '',
@@ -68,21 +68,21 @@ export const mutations: readonly Mutation[] = [
     seeds: 200,
   },
   {
-    name: 'a leader counts what it has written and not flushed',
+    name: 'a leader counts its own unflushed records towards the majority',
     file: 'engine/raft/raft.ts',
     from: 'core.end = { offset: event.endOffset, epoch: core.epoch };',
     to: 'core.end = { offset: event.endOffset, epoch: core.epoch };\n        core.role.leadership.flushed(event.endOffset);',
     seeds: 400,
   },
   {
-    name: 'a log that parts from the leader’s is not truncated',
+    name: 'a voter does not truncate a log that diverges from the leader’s',
     file: 'engine/raft/responses.ts',
     from: 'core.truncate(ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours);',
     to: '',
     seeds: 200,
   },
   {
-    name: 'a new epoch alone is not made durable',
+    name: 'an epoch change without a new vote or leader is not persisted',
     file: 'engine/raft/core.ts',
     from: 'if (!isOwed && state.epoch === last.epoch && state.leaderId === last.leaderId && sameVote) return;',
     to: 'if (!isOwed && state.leaderId === last.leaderId && sameVote) return;',
@@ -96,28 +96,28 @@ export const mutations: readonly Mutation[] = [
     seeds: 200,
   },
   {
-    name: 'a former leader does not count the votes of those who know it as the leader',
+    name: 'a former leader rejects messages that still name it as the leader',
     file: 'engine/raft/requests.ts',
     from: 'if (leaderId === core.local.id) return core.leaderId === core.local.id;',
     to: "if (leaderId === core.local.id) return name === 'leader' || name === 'resigned';",
     seeds: 400,
   },
   {
-    name: 'a node flushes while a snapshot is put in place',
+    name: 'a node flushes while a snapshot is being installed',
     file: 'engine/quorum/raft-flusher.ts',
     from: 'if (this.isFlushing || this.isInstalling ||',
     to: 'if (this.isFlushing ||',
     seeds: 1_000,
   },
   {
-    name: 'a start takes what it finds in the page cache for durable',
+    name: 'startup treats unflushed data in the page cache as durable',
     file: 'engine/quorum/raft-startup.ts',
     from: 'await completed((done) => log.flush(done));',
     to: '',
     seeds: 400,
   },
   {
-    name: 'a deposed controller keeps what it wrote',
+    name: 'a deposed controller keeps its uncommitted records',
     file: 'engine/metadata/image/metadata-image.ts',
     from: 'this.#state.log.dropFrom(this.#highWatermark);',
     to: '',
@@ -131,7 +131,7 @@ export const mutations: readonly Mutation[] = [
     seeds: 400,
   },
   {
-    name: 'a segment on its way out is looked up still',
+    name: 'a segment that is being deleted can still be looked up',
     file: 'engine/log/retention.ts',
     from: 'for (const segment of deletable) segment.isGone = true;',
     to: '',
@@ -146,7 +146,7 @@ export const mutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'a record is acknowledged when its leader has it',
+    name: 'an acks=all record is acknowledged before it is replicated',
     file: 'engine/replica/partition-replication.ts',
     from: 'if (append.acks !== -1) append.succeed();',
     to: 'if (append.acks !== -2) append.succeed();',
@@ -155,7 +155,7 @@ export const mutations: readonly Mutation[] = [
   },
   ...sleepMutations,
   {
-    name: 'a follower keeps what its leader does not have',
+    name: 'a follower does not truncate records that its leader lacks',
     file: 'engine/replica/follower.ts',
     from: 'this.truncateToOffset(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset), done);',
     to: "done(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset) < 0 ? 'failed' : 'ok');",
@@ -179,7 +179,7 @@ export const mutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'any live replica is elected where none is in sync',
+    name: 'an out-of-sync replica is elected although unclean elections are disabled',
     file: 'engine/controller/partition-change.ts',
     from: "const survivor = election === 'unclean' ?",
     to: "const survivor = election === 'online' ?",
@@ -187,7 +187,7 @@ export const mutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'a broker that started unclean stays in sync',
+    name: 'a broker stays in the ISR after an unclean shutdown',
     file: 'engine/controller/leadership.ts',
     from: 'return { ...outOfIsr(partition, id), uncleanBroker: id };',
     to: 'return null;',
@@ -195,7 +195,7 @@ export const mutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'offsets are acknowledged when their coordinator has them',
+    name: 'offset commits are acknowledged before they are replicated',
     file: 'engine/shard/topic-machines/machine-partition.ts',
     from: 'batch.length, -1, this',
     to: 'batch.length, 1, this',
@@ -203,7 +203,7 @@ export const mutations: readonly Mutation[] = [
     withGroups: true,
   },
   {
-    name: 'a new coordinator reads its groups only as far as it knows them to be committed',
+    name: 'a new coordinator loads its groups only up to the high watermark',
     file: 'engine/shard/topic-machines/machine-loader.ts',
     from: 'this.endOffset = log.nextOffset;',
     to: 'this.endOffset = log.highWatermark;',
@@ -211,7 +211,7 @@ export const mutations: readonly Mutation[] = [
     withGroups: true,
   },
   {
-    name: 'a deposed coordinator keeps what it knew, and goes on with it when it leads again',
+    name: 'a re-elected coordinator reuses its stale state',
     file: 'engine/shard/topic-machines/topic-machines.ts',
     from: 'if (known === undefined) return;\n    this.hosted.delete(row);',
     to: 'if (known?.partition.isLoaded !== false) return;\n    this.hosted.delete(row);',
@@ -227,7 +227,7 @@ export const mutations: readonly Mutation[] = [
     withGroups: true,
   },
   {
-    name: 'a generation has the number of the one before',
+    name: 'a rebalance reuses the previous generation ID',
     file: 'engine/groups/classic-group.ts',
     from: 'this.generationId += 1;',
     to: 'this.generationId = Math.min(this.generationId + 1, 2);',
@@ -235,7 +235,7 @@ export const mutations: readonly Mutation[] = [
     withGroups: true,
   },
   {
-    name: 'a member gets a partition before its owner has given it up',
+    name: 'a member gets a partition before its owner has revoked it',
     file: 'engine/groups/consumer/consumer-group.ts',
     from: 'return this.owners.get(topicId)?.has(partition) === true;',
     to: 'return false;',
@@ -243,7 +243,7 @@ export const mutations: readonly Mutation[] = [
     withGroups: true,
   },
   {
-    name: 'a static member that restarts is removed when its time to give partitions up ends',
+    name: 'a restarting static member is removed when its revocation times out',
     file: 'engine/groups/consumer/steps.ts',
     from: ' && epoch !== restartingEpoch',
     to: '',
@@ -275,7 +275,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a new coordinator leaves ends unfinished',
+    name: 'a new coordinator does not complete prepared transactions',
     file: 'engine/transactions/machine.ts',
     from: 'for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry);',
     to: '',
@@ -315,7 +315,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a client that begins does not fence the one before',
+    name: 'InitProducerId does not fence the previous producer',
     file: 'engine/transactions/transitions.ts',
     from: 'return begin({ epoch: epoch + 1, lastEpoch: noEpoch });',
     to: 'return begin({ epoch: Math.max(epoch, 0), lastEpoch: noEpoch });',
@@ -323,7 +323,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a transaction is aborted for its time under the epoch that its client has',
+    name: 'a timed-out transaction is aborted without an epoch bump',
     file: 'engine/transactions/transitions.ts',
     from: 'const epoch = raisedEpoch(transaction.epoch);',
     to: 'const epoch = transaction.epoch;',
@@ -347,7 +347,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'a producer id has epochs without end',
+    name: 'a producer ID is not replaced when its epochs are exhausted',
     file: 'engine/transactions/transaction.ts',
     from: 'return epoch >= maxEpoch - 1;',
     to: 'return epoch > maxEpoch;',
@@ -355,7 +355,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'the list of aborted transactions lacks those that began before the fetch',
+    name: 'a fetch omits aborted transactions that began before the fetch offset',
     file: 'engine/log/transaction-index.ts',
     from: 'if (transaction.firstOffset < upperBound) into.push(transaction);',
     to: 'if (transaction.firstOffset < upperBound && transaction.firstOffset >= fetchOffset) into.push(transaction);',
@@ -363,7 +363,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'an offset counts before its marker',
+    name: 'a transactional offset takes effect before its commit marker',
     file: 'engine/groups/offset-store.ts',
     from: 'if (producerId !== null && value !== null) {',
     to: 'if (producerId === -2n && value !== null) {',
@@ -371,7 +371,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'offsets of an aborted transaction count',
+    name: 'offsets of an aborted transaction take effect',
     file: 'engine/groups/offset-store.ts',
     from: 'if (offsets === undefined || !isCommitted) return;',
     to: 'if (offsets === undefined) return;',
@@ -379,7 +379,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'readers of committed records are given what is not decided',
+    name: 'read_committed consumers get records of open transactions',
     file: 'engine/log/producer-state.ts',
     from: 'const open = this.#open.length === 0 ? noOffset : this.#open[0].firstOffset;',
     to: 'const open = noOffset;',
@@ -387,7 +387,7 @@ export const mutations: readonly Mutation[] = [
     withTransactions: true,
   },
   {
-    name: 'who was voted out does not stand while only it has the record of that',
+    name: 'a removed voter cannot be a candidate while its removal is uncommitted',
     file: 'engine/raft/core.ts',
     from: 'if (this.isVoter()) return true;',
     to: 'if (this.epoch >= 0) return this.isVoter();',
@@ -409,7 +409,7 @@ export const mutations: readonly Mutation[] = [
     withDelays: true,
   },
   {
-    name: 'records that a deposed leader had taken are not due again when it is back',
+    name: 'a re-elected leader does not retry its interrupted deliveries',
     file: 'engine/replica/delays/deliveries.ts',
     from: 'options.index.putAllBack();',
     to: '',
@@ -417,7 +417,7 @@ export const mutations: readonly Mutation[] = [
     withDelays: true,
   },
   {
-    name: 'waiting records are delivered together with one that is due',
+    name: 'delayed records are delivered early, along with a due record',
     file: 'engine/replica/delays/deliveries.ts',
     from: 'index.takeDue(nowMs,',
     to: 'index.takeDue(nowMs + 5,',
@@ -466,7 +466,7 @@ export const mutations: readonly Mutation[] = [
     withTier: true,
   },
   {
-    name: 'a follower begins behind the tier without its producers',
+    name: 'a follower starts after the tiered offsets without the producer state',
     file: 'engine/replica/follower.ts',
     from: '{ ...found, logStartOffset }',
     to: '{ ...found, logStartOffset, producerSnapshot: null }',

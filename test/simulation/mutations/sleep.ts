@@ -10,7 +10,7 @@ export const sleepMutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'a leader that wakes does not call its followers',
+    name: 'a leader that wakes does not wake its followers',
     file: 'engine/replica/sleep/sleep-manager.ts',
     from: 'this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.keys()]);',
     to: '',
@@ -18,7 +18,7 @@ export const sleepMutations: readonly Mutation[] = [
     withData: true,
   },
   {
-    name: 'a follower outside the ISR sleeps on',
+    name: 'a follower outside the ISR stays asleep',
     file: 'engine/replica/sleep/sleeping-followers.ts',
     from: 'const isOut = listener !== undefined &&',
     to: 'const isOut = false &&',

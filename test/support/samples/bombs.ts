@@ -20,7 +20,7 @@ export function bombs(codec: 'gzip' | 'snappy' | 'lz4' | 'zstd'): Bomb[] {
       return [
         { name: '64 MiB of zeros', bytes: zstdCompressSync(huge) },
         {
-          name: '64 MiB of zeros, size not said',
+          name: '64 MiB of zeros without a declared size',
           bytes: zstdCompressSync(huge, { params: { [constants.ZSTD_c_contentSizeFlag]: 0 } }),
         },
         { name: 'claims 1 GiB', bytes: zstdClaiming(gib) },

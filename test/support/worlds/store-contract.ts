@@ -33,7 +33,7 @@ const cases: Record<string, (store: ObjectStore) => Promise<void>> = {
     assert.equal(await store.head('a/b'), null);
     await assert.rejects(bytesOf(store.get('a/b', null)), { reason: 'missing' });
   },
-  async 'a list has the keys of a prefix in order, whatever signs they have'(store) {
+  async 'a listing returns the keys with a prefix in order, even with special characters'(store) {
     const keys = ['a-b', "a/b c+d&<e>%41?#*'ü", 'a/c/d', 'a0', 'b'];
     for (const key of keys.toReversed()) await store.put(key, Buffer.from(key));
     assert.deepEqual(await keysIn(store), keys);
@@ -47,7 +47,7 @@ const cases: Record<string, (store: ObjectStore) => Promise<void>> = {
     );
     assert.equal(String(await bytesOf(store.get(keys[1], null))), keys[1]);
   },
-  async 'a body that fails leaves the old object and no upload'(store) {
+  async 'a failed upload keeps the old object and leaves no unfinished upload'(store) {
     await store.put('k', Buffer.from('old'));
     const own = new Error('the source broke');
     async function* broken() {
@@ -67,7 +67,7 @@ const cases: Record<string, (store: ObjectStore) => Promise<void>> = {
     await assert.rejects(store.copyFrom(store, 'none', 'three'), { reason: 'missing' });
     assert.deepEqual(await keysIn(store), ['one +', 'two']);
   },
-  async 'keys that lead elsewhere, bad ranges and stopped calls fail'(store) {
+  async 'unsafe keys, invalid ranges and aborted calls are rejected'(store) {
     for (const key of ['', '../x', 'a/../../x', '/x', 'a//b', 'a\\b', 'a\0', 'x'.repeat(2000)]) {
       await assert.rejects(store.put(key, Buffer.from('x')), { reason: 'refused' });
       await assert.rejects(bytesOf(store.get(key, null)), { reason: 'refused' });

@@ -38,7 +38,7 @@ test('batches have the requested record count, keys and codec', async () => {
   }
 });
 
-test('groups are distributed over the committing connections, and the error code is located in each response', async () => {
+test("commit frames spread the groups over the connections, and locate the response's error code", async () => {
   const { frames, responses, errorAt } = await commitFrames(topic, 2, ['one', 'two', 'three']);
   assert.deepEqual(
     frames.map(({ connection, bytes }) => [connection, /one|two|three/.exec(bytes.toString('latin1'))?.[0]]),
@@ -67,7 +67,7 @@ test('the client reads each distinct frame once', async (t) => {
   assert.throws(() => writeFrames(file, [huge]), /at most/);
 });
 
-test('every connection produces to every partition, and knows the position of the error code in its responses', async () => {
+test("produce frames cover every partition on every connection, and locate the response's error code", async () => {
   const set = await produceFrames({ topic, connections: 4, shape: { recordBytes: 10, records: 1 }, acks: -1 });
   assert.equal(set.frames.length, 24);
   assert.equal(set.responses.length, 6);
@@ -76,7 +76,7 @@ test('every connection produces to every partition, and knows the position of th
   assert.equal(response.readInt16BE(set.errorAt), 0);
 });
 
-test('the connections of a fetch share the partitions', async () => {
+test('fetch frames divide the partitions among the connections', async () => {
   const batch = await batchOf({ recordBytes: 100, batchBytes: 1000 }, 1);
   const set = await fetchFrames({ topic, connections: 2, partitionBytes: 4000, batch, batches: 8 });
   assert.equal(set.frames.length, 4);

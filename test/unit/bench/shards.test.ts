@@ -17,7 +17,7 @@ import { Reader } from '../../../engine/protocol/reader.ts';
 
 const fourShards = { 'num.io.threads': '4', 'millrace.shards.max': '4', 'millrace.shards.min': '4' };
 
-test('a column is a number of shards, a number of cores, the defaults or Apache Kafka', () => {
+test('a column selects a shard count, a core count, the defaults or Apache Kafka', () => {
   assert.deepEqual(parseColumns('4,cores=64,default@some/where,kafka'), [
     { label: 'shards=4', name: 'ours', properties: fourShards },
     { label: 'cores=64', name: 'ours', properties: { 'millrace.cores': '64' } },
@@ -97,7 +97,7 @@ test('the table has the median of each column, and its ratio to the first', () =
   assert.deepEqual(rows[0], ['broker CPU (µs)', '2', '6', '4 (2×)', '0.333×', 'inconclusive']);
 });
 
-test('each Millrace column yields a result line with Apache Kafka as its peer and no paths', () => {
+test('each Millrace column yields a result line that compares it with Apache Kafka and omits local paths', () => {
   const args = ['--log-root', import.meta.dirname, '--results', '/some/file', '--rate-factor', '2'];
   const textOf = (chosen: typeof cells): string =>
     linesOf({ row: 'one-record', cells: chosen, doubts: [] }, readShardsOptions(args, 'host')!, 'now')

@@ -41,7 +41,7 @@ test("a workload missing from one run is reported, and the client's cost gets no
   ]);
 });
 
-test("a report uses a workload's latest result, including stalled rounds, and warns if the peer was not warmed up", () => {
+test('a report uses the latest result of a workload, and warns if Apache Kafka was not warmed up', () => {
   const newer = { ...line({ ours: full, peer: full }), at: '2027', stalled: line({ ours: [1] }).rounds };
   const report = reportOfLines([newer, line({ ours: [5] })]);
   assert.deepEqual(

@@ -25,7 +25,7 @@ test('the stamp changes if and only if a source file changes', () => {
   assert.notEqual(sourceStamp(root, 'broker'), renamed);
 });
 
-test('a bundle is used only if it was built from the current sources, or if there are none', () => {
+test('a bundle is used only if it matches the current sources, or if the sources are absent', () => {
   const root = makeTempDir();
   mkdirSync(join(root, 'dist'));
   assert.ok(isBundled(root, 'broker'));
@@ -37,7 +37,7 @@ test('a bundle is used only if it was built from the current sources, or if ther
   assert.ok(!isBundled(root, 'broker'));
 });
 
-test('a copied checkout uses its bundle, and checks it quickly from the second start on', () => {
+test('a copied checkout still uses its bundle, and refreshes the stamp for later starts', () => {
   const root = makeTempDir();
   for (const folder of ['dist', ...bundles.broker.folders]) mkdirSync(join(root, folder));
   const source = join(root, 'engine/reader.ts');

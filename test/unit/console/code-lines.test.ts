@@ -31,7 +31,7 @@ test('highlighting never changes the text', () => {
   );
 });
 
-test('each block of indented JSON is a value', () => {
+test('each block of indented JSON spans exactly one value', () => {
   const isEachAValue = (value: unknown): void => {
     const lines = JSON.stringify([value], null, 2).split('\n');
     const ends = blockEnds(lines);

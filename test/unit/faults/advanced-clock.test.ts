@@ -9,7 +9,7 @@ const step = fc.tuple(
   fc.integer({ min: 1, max: 50 }),
 );
 
-test('timers fire exactly once when their time has passed or was jumped over, unless they were cancelled', () => {
+test('a timer fires exactly once when the clock reaches or jumps past it, unless it is cancelled', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const below = new SteppedClock();

@@ -21,7 +21,7 @@ function mismatchesOf(schemaType: SchemaType, schema: Given, others: Readonly<Re
   return (content: Uint8Array | string, indexes: Buffer | null = null) => find(Buffer.from(content), indexes);
 }
 
-test('an Avro value of every type is valid, and no truncation of it is', () => {
+test('an Avro value with every type passes validation, and every truncation of it fails', () => {
   const schema = {
     type: 'record',
     name: 'All',

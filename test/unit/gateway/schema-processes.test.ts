@@ -21,7 +21,7 @@ function refusedWith(code: number, message: RegExp): (error: unknown) => boolean
   return (error) => error instanceof HttpError && error.code === code && message.test(error.message);
 }
 
-test('results and rejections come back from a process', async () => {
+test('a child process returns results and schema errors', async () => {
   using processes = new SchemaProcesses();
   assert.deepEqual(await processes.run(reading('JSON', '{ "type" : "string" }')), ['{"type":"string"}']);
   await assert.rejects(processes.run(reading('JSON', '{"type":5}')), refusedWith(42201, /^Invalid schema: .*type/));
@@ -69,7 +69,7 @@ test('a failure to start the process is not blamed on the schema', async () => {
   await assert.rejects(processes.run(reading('JSON', '{}')), /^Error: a process for large schemas could not start/);
 });
 
-test('a process that has ended before its task is sent gives the same error', async () => {
+test('a child process that exits before it receives its task is reported as a failed start', async () => {
   using processes = new SchemaProcesses({ heapMb: Number.NaN });
   const slowToSend = {
     ...reading('JSON', '{}'),

@@ -16,12 +16,12 @@ const byInstruction: Checksum | null =
 
 /** RFC 3720, appendix B.4. */
 const known: readonly (readonly [string, Uint8Array, number])[] = [
-  ['nothing', new Uint8Array(0), 0],
+  ['empty input', new Uint8Array(0), 0],
   ['123456789', new TextEncoder().encode('123456789'), 0xe306_9283],
   ['32 zeros', new Uint8Array(32), 0x8a91_36aa],
-  ['32 ones', new Uint8Array(32).fill(0xff), 0x62a8_ab43],
-  ['32 rising', Uint8Array.from({ length: 32 }, (_, index) => index), 0x46dd_794e],
-  ['32 falling', Uint8Array.from({ length: 32 }, (_, index) => 31 - index), 0x113f_db5c],
+  ['32 bytes of 0xff', new Uint8Array(32).fill(0xff), 0x62a8_ab43],
+  ['32 ascending bytes', Uint8Array.from({ length: 32 }, (_, index) => index), 0x46dd_794e],
+  ['32 descending bytes', Uint8Array.from({ length: 32 }, (_, index) => 31 - index), 0x113f_db5c],
 ];
 
 for (const [name, checksum] of [

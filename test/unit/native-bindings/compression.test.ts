@@ -18,7 +18,7 @@ const kinds = [
 ] as const;
 
 const samples: readonly (readonly [string, Uint8Array])[] = [
-  ['nothing', new Uint8Array(0)],
+  ['empty input', new Uint8Array(0)],
   ['a byte', Uint8Array.of(7)],
   ['twelve bytes', new Uint8Array(12).fill(1)],
   ['zeros', new Uint8Array(300_000)],

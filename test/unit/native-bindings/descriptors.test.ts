@@ -23,7 +23,7 @@ const inWorker = `
   setImmediate(() => parentPort.postMessage({ isOpen, warnings }));
 `;
 
-test('a thread closes duplicated descriptors without warnings, which a connection flood would fill the log with', {
+test('a thread closes duplicated file descriptors without emitting warnings', {
   skip,
 }, async () => {
   const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(inWorker)}`), { stderr: true });

@@ -31,19 +31,19 @@ const reachingBack = (offset: number): Uint8Array =>
   Uint8Array.of(0x1f, 65, offset & 0xff, offset >> 8, 40, 0x50, 1, 2, 3, 4, 5);
 
 const lz4Lies: readonly (readonly [string, Uint8Array])[] = [
-  ['a match from before the block', lz4Frame([reachingBack(2)])],
-  ['a match from far before', lz4Frame([reachingBack(60_000)])],
-  ['a match at no distance, which leaves bytes as they were', lz4Frame([reachingBack(0)])],
-  ['a match from an independent block before', lz4Frame([Uint8Array.of(0x50, 1, 2, 3, 4, 5), reachingBack(4)])],
+  ['a match that starts before the block', lz4Frame([reachingBack(2)])],
+  ['a match that starts far before the block', lz4Frame([reachingBack(60_000)])],
+  ['a match with offset 0', lz4Frame([reachingBack(0)])],
+  ['a match into a previous independent block', lz4Frame([Uint8Array.of(0x50, 1, 2, 3, 4, 5), reachingBack(4)])],
   ['a literal that is longer than the block', lz4Frame([Uint8Array.of(0xf0, 200, 1, 2, 3)])],
-  ['a large block of a few bytes', lz4Frame([reachingBack(3)], 0x60, 0x70)],
+  ['an invalid match in a frame with a large block size', lz4Frame([reachingBack(3)], 0x60, 0x70)],
 ];
 
 const snappyLies: readonly (readonly [string, Uint8Array])[] = [
-  ['more claimed than there is', Uint8Array.of(60, 0, 65)],
-  ['a copy from before', Uint8Array.of(40, 0, 65, (38 << 2) | 2, 2, 0)],
-  ['a copy from far before', Uint8Array.of(40, 0, 65, (38 << 2) | 3, 0, 0, 1, 0)],
-  ['a copy at no distance', Uint8Array.of(40, 0, 65, (38 << 2) | 2, 0, 0)],
+  ['a declared length that exceeds the data', Uint8Array.of(60, 0, 65)],
+  ['a copy that starts before the output', Uint8Array.of(40, 0, 65, (38 << 2) | 2, 2, 0)],
+  ['a copy that starts far before the output', Uint8Array.of(40, 0, 65, (38 << 2) | 3, 0, 0, 1, 0)],
+  ['a copy with offset 0', Uint8Array.of(40, 0, 65, (38 << 2) | 2, 0, 0)],
   ['a literal beyond the input', Uint8Array.of(20, 19 << 2, 1, 2)],
 ];
 

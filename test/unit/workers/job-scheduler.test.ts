@@ -39,7 +39,7 @@ test('the number of background threads follows millrace.cores', () => {
   assert.deepEqual([threadsFor('1'), threadsFor('3')], [1, 3]);
 });
 
-test('one shard may use all threads of the node, and gives up half of them to an equally busy one', async () => {
+test('a shard may use all background threads, and yields half to an equally busy shard', async () => {
   const totals = NodeTotal.allocate(2);
   const [first, second] = [shardOf(totals, 0), shardOf(totals, 1)];
   first.add(100);

@@ -71,7 +71,7 @@ test('a run without any response continues until the first one arrives', async (
   assert.ok(round.seconds > 0.2, `${round.seconds} s`);
 });
 
-test('without responses, every connection gets to send, and requests after the warm-up are counted', async (t) => {
+test('with acks=0, the client counts only the requests sent after the warm-up', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);
@@ -87,7 +87,7 @@ test('without responses, every connection gets to send, and requests after the w
   }
 });
 
-test('the rate also applies without responses', async (t) => {
+test('the request rate also applies with acks=0', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const frames = await produceFrames({ topic, connections: 3, shape, acks: 0 });
   const sink = await startSink(frames);

@@ -39,7 +39,7 @@ test('the short suite varies every axis that affects broker cost', () => {
   }
 });
 
-test('a load has the parameters of its point', () => {
+test('a matrix point determines the parameters of its load', () => {
   const load = loadOf(parsePoint('batch=10 codec=zstd acks=1 flush=1 partitions=37 connections=9 keyed=yes'));
   assert.deepEqual(load, {
     isFetch: false,

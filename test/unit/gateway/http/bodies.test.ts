@@ -15,7 +15,7 @@ async function objectsOf(call: Call): Promise<string[]> {
 
 const readers: readonly [what: string, read: (call: Call) => Promise<unknown>][] = [
   ['bodies', (call) => call.body()],
-  ['objects of streams', objectsOf],
+  ['streamed objects', objectsOf],
 ];
 
 for (const [what, read] of readers) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { jsonList } from '../../../../gateway/http/json-list.ts';
 
-test('a long list is written in parts, yielding in between', async () => {
+test('a long list is written in chunks, and yields to the event loop between chunks', async () => {
   const items = Array.from({ length: 40 }, (_, index) => `${index}`.repeat(5000));
   let turns = 0;
   let isOver = false;

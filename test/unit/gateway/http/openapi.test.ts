@@ -20,7 +20,7 @@ test('paths keep action suffixes, and their parameters are described', () => {
   assert.deepEqual(post!.parameters, [topic]);
 });
 
-test('bodies are described by the types that are checked', () => {
+test('OpenAPI request schemas are derived from the body validators', () => {
   const body = object({
     name: text,
     places: optional(mapOf(listOf(int32))),

@@ -48,7 +48,7 @@ test('values of other types are refused with 400, and missing ones with 422', ()
   for (const [shape, json, code, message] of cases) assert.throws(() => read(shape, json), { code, message });
 });
 
-test('values come back with the type of their shape', () => {
+test('values are converted to the type that their shape declares', () => {
   assert.equal(read(int32, '5.0'), 5);
   assert.deepEqual(
     ['5000', '1.50', 'true', '"a"'].map((json) => read(scalar, json)),

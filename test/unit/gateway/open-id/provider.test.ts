@@ -37,7 +37,7 @@ for (const [accepted, expected] of [
   });
 }
 
-test('groups come from a claim of that name, or from a nested one', () => {
+test('groups are read from the configured claim, which may be nested', () => {
   const claims = { sub: 'ada', realm_access: { roles: ['operators'] }, 'https://example.com/groups': ['guests'] };
   const header = `Bearer e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
   const groupsIn = (groups: string) => identityIn(header, { name: 'sub', groups }).groups;

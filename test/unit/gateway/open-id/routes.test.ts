@@ -5,7 +5,7 @@ import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { openIdRoutes } from '../../../../gateway/open-id/routes.ts';
 import type { OpenIdSessions } from '../../../../gateway/open-id/sessions.ts';
 
-test("a login stays below the path of the console's public URL", async () => {
+test("login redirects and cookies are limited to the path of the console's public URL", async () => {
   const begun: string[] = [];
   const sessions: Pick<OpenIdSessions, 'begin' | 'finish'> = {
     begin: async (next, returnTo) => {

@@ -87,7 +87,7 @@ test('during a provider outage, the old token is used until it expires', async (
   assert.equal(await sessions.tokenOf(session), null);
 });
 
-test('a session ends with its token if the provider gives no way to renew it, and after half a day without use', async () => {
+test('a session ends when its token cannot be refreshed, or after half a day of inactivity', async () => {
   const { session: used } = await login();
   isRenewable = false;
   const { session } = await login();

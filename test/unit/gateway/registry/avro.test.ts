@@ -50,8 +50,8 @@ test('a type may be defined twice in the same way, and used before its definitio
 
 /** Equivalent spellings of one schema. */
 const same: readonly (readonly [what: string, stored: string, sent: string])[] = [
-  ['attributes in another order', '{"type":"int","x":1,"y":2}', '{"type":"int","y":2,"x":1}'],
-  ['a name on a type that has none', '"int"', '{"type":"int","name":"x"}'],
+  ['a different attribute order', '{"type":"int","x":1,"y":2}', '{"type":"int","y":2,"x":1}'],
+  ['a name on a primitive type', '"int"', '{"type":"int","name":"x"}'],
   ['numbers that were stored with fewer digits', record(field('"double"', '1')), record(field('"double"', '1.0'))],
   [
     'a long number that was stored with other digits',
@@ -61,7 +61,7 @@ const same: readonly (readonly [what: string, stored: string, sent: string])[] =
 ];
 
 for (const [what, stored, sent] of same) {
-  test(`an Avro schema keeps its id: ${what}`, async () => {
+  test(`an Avro schema keeps its ID despite ${what}`, async () => {
     const { registry } = registryWith();
     const value = { schemaType: 'AVRO' as SchemaType, schema: stored, references: [], deleted: false, id: 7 };
     registry.state.apply({ kind: 'schema', subject: 's', version: 1, value: { ...value, subject: 's', version: 1 } });

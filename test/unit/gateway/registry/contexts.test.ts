@@ -9,7 +9,7 @@ beforeEach(() => {
   ({ registry, ask, codeOf } = registryOverHttp());
 });
 
-test('subjects, ids and settings below /contexts/NAME are those of the context', async () => {
+test('routes under /contexts/NAME use the subjects, IDs and settings of that context', async () => {
   await ask('POST', '/subjects/a/versions', { schema: '"int"' });
   for (const context of ['.ctx', ':.ctx:', 'ctx', '%3A.ctx%3A']) {
     const at = `/contexts/${context}`;
@@ -83,7 +83,7 @@ test('a context-unaware client finds subjects in all contexts, preferring its ow
   );
 });
 
-test('references can be asked for with their context', async () => {
+test('referenceFormat=qualified returns references with their context', async () => {
   await ask('POST', '/subjects/:.ctx:part/versions', { schema: '{"type":"record","name":"Part","fields":[]}' });
   const whole = { schema: '["Part"]', references: [{ name: 'Part', subject: 'part', version: 1 }] };
   await ask('POST', '/subjects/:.ctx:whole/versions', whole);
@@ -93,7 +93,7 @@ test('references can be asked for with their context', async () => {
   assert.equal(await referred('/schemas/ids/2?subject=:.ctx:&referenceFormat=qualified'), ':.ctx:part');
 });
 
-test('another registry finds the contexts, because each has a record of its own', async () => {
+test('each context is stored as one CONTEXT record, so other registries can find it', async () => {
   const records: StoredRecord[] = [];
   const { apply } = registry.state;
   registry.state.apply = (record) => {

@@ -52,7 +52,7 @@ test('alternatives that are all new or all identical are compared in linear time
   assert.notDeepEqual(compared(wide('b', 2000), wide('a', 2000)), []);
 });
 
-test('a schema that is an alternative of itself is compared', () => {
+test('the compatibility check terminates for a schema whose anyOf references itself', () => {
   const own = { anyOf: [{ $ref: '#' }, { type: 'string' }] };
   assert.deepEqual(compared(own, { ...own, title: 'before' }), []);
 });
@@ -72,7 +72,7 @@ test('schemas with very many alternatives, or very many levels, are refused', ()
   assert.throws(() => compared(ring(201), ring(203)), isRefused);
 });
 
-test('an Avro union of very many records is refused, and not compared with each record of another', () => {
+test('the compatibility check of two huge Avro unions stops at the step limit', () => {
   const union = (name: string) =>
     Array.from({ length: 3000 }, (_, index) => ({ type: 'record', name: `${name}${index}`, fields: [] }));
   assert.throws(
@@ -81,21 +81,21 @@ test('an Avro union of very many records is refused, and not compared with each 
   );
 });
 
-test('an enum of very many objects is compared', () => {
+test('the compatibility check handles an enum of 20,000 objects', () => {
   const values = (count: number) => Array.from({ length: count }, (_, index) => ({ a: index, b: [index] }));
   const turned = values(20_000).map(({ a, b }) => ({ b, a }));
   assert.deepEqual(compared({ enum: turned }, { enum: values(19_999) }), []);
   assert.notDeepEqual(compared({ enum: values(19_999) }, { enum: turned }), []);
 });
 
-test('long enums are compared, also with repetitions', () => {
+test('the compatibility check handles long enums, even with duplicate values', () => {
   const values = Array.from({ length: 20_000 }, (_, index) => `v${index}`);
   assert.deepEqual(compared({ enum: [...values, 'new'] }, { enum: values }), []);
   assert.notDeepEqual(compared({ enum: values.slice(1) }, { enum: values }), []);
   assert.deepEqual(compared({ enum: values }, { enum: [...values, 'v7'] }), []);
 });
 
-test('an Avro record with nested defaults is written, or rejected if they recurse infinitely', () => {
+test('nested Avro defaults are encoded, and infinitely recursive defaults are rejected', () => {
   let record: object = { type: 'record', name: 'r40', fields: [] };
   for (let level = 39; level >= 0; level--)
     record = { type: 'record', name: `r${level}`, fields: [{ name: 'f', type: [record], default: {} }] };

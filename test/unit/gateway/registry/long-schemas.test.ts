@@ -83,7 +83,7 @@ test('short schemas with very many pairs of alternatives are offloaded', async (
   }
 });
 
-test('a schema that another program has stored in its own layout is found', async () => {
+test('a lookup finds a schema that another registry stored with different formatting', async () => {
   const { registry, register } = registryWith();
   const stored = { schemaType: 'AVRO', schema: '{ "type": "string" }', references: [], deleted: false } as const;
   registry.state.apply({
@@ -96,7 +96,7 @@ test('a schema that another program has stored in its own layout is found', asyn
   assert.equal(await register('s', 'JSON', '{ "type": "string" }').catch(() => 'another type'), 'another type');
 });
 
-test('an inlined schema is compared with many long schemas with references in one task', async () => {
+test('looking up an inlined schema among many long versions needs only a few offloaded tasks', async () => {
   const { registry, register, longTasks } = registryWith();
   await register('part', 'AVRO', '{"type":"enum","name":"Part","symbols":["A"]}');
   const references = [{ name: 'Part', subject: 'part', version: 1 }];

@@ -61,7 +61,7 @@ test('values that do not match their schema are rejected with their path', () =>
   assert.throws(() => everything.encode({ ...value, next: value }), /\/next is not \{"TYPE": value\}/);
 });
 
-test('damaged bytes are refused, whatever they claim', () => {
+test('decoding rejects truncated data, huge declared counts and excessive nesting', () => {
   const good = everything.encode(value);
   for (let end = 0; end < good.length; end++) assert.throws(() => everything.decode(good.subarray(0, end)));
   const empties = avro({ type: 'array', items: 'null' });

@@ -81,7 +81,7 @@ service Calls {
 }
 `.replace('message Order {', 'message Owner {\n  string name = 1;\n  repeated string teams = 2;\n}\nmessage Order {');
 
-test('a text in the layout of Confluent’s registry comes back unchanged, blank lines included', () =>
+test('a schema formatted as by Confluent’s registry is returned unchanged', () =>
   assert.equal(parseProtobuf(wellLaidOut, [], true).canonical, wellLaidOut));
 
 test('a compiled file lists the synthetic oneofs of optional fields last, and represents maps as repeated messages', () => {
@@ -124,7 +124,7 @@ test('custom options round-trip through the compiled file', () => {
   assert.equal(again.normalized(), parseProtobuf(schema, []).normalized());
 });
 
-test('options that no known file defines stay in the text, as in the registry of Confluent', () => {
+test('undefined custom options stay in the schema text, as in Confluent’s registry', () => {
   const schema =
     'syntax = "proto3"; import "google/api/http.proto"; message A { string a = 1 [(unknown.rule).len = 5]; }';
   assert.match(parseProtobuf(schema, [], true).canonical, /\[\(unknown\.rule\)\.len = 5\]/);
@@ -168,7 +168,7 @@ test('a map is compatible with its compiled list of entries, in both directions'
   );
 });
 
-test('types of public imports are known, and a file that only imports another has its messages', () => {
+test('types are resolved through public imports, even in a file that defines no messages', () => {
   const inner = dependency('inner.proto', 'syntax = "proto3"; package a; message In { int32 n = 1; }');
   const outer = dependency('outer.proto', 'syntax = "proto3"; import public "inner.proto";');
   const schema = 'syntax = "proto3"; package a; import "outer.proto"; message Out { In in = 1; }';

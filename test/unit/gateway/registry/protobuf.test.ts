@@ -12,45 +12,45 @@ const reasons = (before: string, after: string, [old, now]: Dependency[][] = [[]
     .map(({ errorType }) => errorType);
 
 const follows: readonly [string, string, string, string[]][] = [
-  ['a new field', 'string a = 1;', 'string a = 1; int32 b = 2;', []],
-  ['a field less', 'string a = 1; int32 b = 2;', 'string a = 1;', []],
-  ['numbers of the same form', 'int32 a = 1;', 'int64 a = 1;', []],
-  ['numbers of another form', 'int32 a = 1;', 'sint32 a = 1;', ['FIELD_SCALAR_KIND_CHANGED']],
-  ['a list of numbers, of which only one label is written', 'int32 a = 1;', 'repeated int32 a = 1;', []],
+  ['adding a field', 'string a = 1;', 'string a = 1; int32 b = 2;', []],
+  ['removing a field', 'string a = 1; int32 b = 2;', 'string a = 1;', []],
+  ['changing int32 to int64', 'int32 a = 1;', 'int64 a = 1;', []],
+  ['changing int32 to sint32', 'int32 a = 1;', 'sint32 a = 1;', ['FIELD_SCALAR_KIND_CHANGED']],
+  ['making an unlabelled numeric field repeated', 'int32 a = 1;', 'repeated int32 a = 1;', []],
   [
-    'a list of numbers after one that was marked',
+    'making an optional numeric field repeated',
     'optional int32 a = 1;',
     'repeated int32 a = 1;',
     ['FIELD_NUMERIC_LABEL_CHANGED'],
   ],
-  ['a list of texts', 'string a = 1;', 'repeated string a = 1;', []],
-  ['one field that excludes new ones', 'string a = 1;', 'oneof x { string a = 1; int32 b = 2; }', []],
+  ['making a string field repeated', 'string a = 1;', 'repeated string a = 1;', []],
+  ['moving one field into a new oneof', 'string a = 1;', 'oneof x { string a = 1; int32 b = 2; }', []],
   [
-    'two fields that exclude each other now',
+    'moving two fields into a oneof',
     'string a = 1; int32 b = 2;',
     'oneof x { string a = 1; int32 b = 2; }',
     ['MULTIPLE_FIELDS_MOVED_TO_ONEOF'],
   ],
   [
-    'a oneof that lost a field',
+    'removing a field from a oneof',
     'oneof x { string a = 1; int32 b = 2; }',
     'oneof x { string a = 1; }',
     ['ONEOF_FIELD_REMOVED'],
   ],
+  ['marking fields as optional', 'string a = 1; string b = 2;', 'optional string a = 1; optional string b = 2;', []],
   [
-    'a field that is marked optional',
-    'string a = 1; string b = 2;',
-    'optional string a = 1; optional string b = 2;',
-    [],
+    'changing the value type of a map',
+    'map<string, int32> a = 1;',
+    'map<string, string> a = 1;',
+    ['FIELD_SCALAR_KIND_CHANGED'],
   ],
-  ['other values in a map', 'map<string, int32> a = 1;', 'map<string, string> a = 1;', ['FIELD_SCALAR_KIND_CHANGED']],
 ];
 
 for (const [what, before, after, expected] of follows) {
   test(`Protobuf compatibility: ${what}`, () => assert.deepEqual(reasons(message(before), message(after)), expected));
 }
 
-test('fields that become required, or cease to be, are reported as by Confluent’s registry', () => {
+test('changes to required fields are reported as in Confluent’s registry', () => {
   const old = (field: string) => `syntax = "proto2"; message Order { ${field} }`;
   const change = ['FIELD_NUMERIC_LABEL_CHANGED'];
   assert.deepEqual(reasons(old('optional int32 a = 1;'), old('required int32 a = 1;')), change);
@@ -65,7 +65,7 @@ test('missing messages and packages are reported', () => {
   assert.deepEqual(reasons(message(''), message('').replace('shop', 'store')), ['PACKAGE_CHANGED']);
 });
 
-test('types of other schemas are compared too', () => {
+test('the compatibility check includes types from referenced schemas', () => {
   const other = (type: string): Dependency[] => [
     {
       name: 'item.proto',

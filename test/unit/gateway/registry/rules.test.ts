@@ -27,7 +27,7 @@ const register = (body: object, subject = 'people') => registry.register(subject
 const configure = (config: Record<string, unknown>, subject = 'people') =>
   registry.setConfig(subject, config as Config);
 
-test('a serializer that sends only the text gets the version with the rules', async () => {
+test('registering only the schema text returns the existing version that has rules', async () => {
   const first = await register({ schema: person('ssn'), metadata, ruleSet });
   assert.equal(await register({ schema: person('ssn') }), first);
   assert.equal(await register({ schema: ` ${person('ssn')}\n`, metadata: null, ruleSet: null }), first);
@@ -43,7 +43,7 @@ test('a new version inherits metadata and rules unless it specifies its own', as
   assert.deepEqual([third.version, third.metadata, third.ruleSet], [3, metadata, {}]);
 });
 
-test('a version without rules is found again although a newer one has rules', async () => {
+test('registering a schema without rules returns its original version, even if a newer one has rules', async () => {
   const plain = await register({ schema: person('ssn') });
   const { version } = await register({ schema: person('ssn'), ruleSet });
   assert.equal(version, 2);
@@ -81,7 +81,7 @@ test('a subject with its own settings does not inherit the global metadata and r
   assert.deepEqual(registry.settings.configFor('b'), { compatibilityLevel: 'NONE', normalize: true });
 });
 
-test('a version number in the metadata tracks the version, and does not create a new schema', async () => {
+test('confluent:version in the metadata follows the version, and does not create a new schema', async () => {
   const noted = (version: string) => ({ properties: { 'confluent:version': version } });
   const first = await register({ schema: person('ssn'), metadata: noted('1'), ruleSet });
   assert.equal(await register({ schema: person('ssn') }), first);
@@ -92,7 +92,7 @@ test('a version number in the metadata tracks the version, and does not create a
   assert.equal((await register({ schema: person('ssn'), metadata: noted('2'), ruleSet })).version, 3);
 });
 
-test('clients that alternate between two schemas find both, whatever version number the latest metadata has', async () => {
+test('clients that alternate between two schemas get the existing versions despite confluent:version', async () => {
   const owned = (version: string) => ({ properties: { owner: 'ada', 'confluent:version': version } });
   await register({ schema: person('ssn'), metadata: owned('1') });
   await register({ schema: person('ssn', 'name'), metadata: owned('2') });

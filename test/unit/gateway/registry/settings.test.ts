@@ -81,7 +81,7 @@ test('with validateFields, fields must not have names that the metadata reserves
   assert.equal(await codeOf('POST', '/subjects/s/versions', lost), undefined);
 });
 
-test('with validateNewSchemas=false, a subject takes an Avro default of another type', async () => {
+test('with validateNewSchemas=false, a subject accepts an Avro default of the wrong type', async () => {
   const schema = record({ ...f, default: null });
   assert.equal(await codeOf('POST', '/subjects/s/versions', { schema }), 42201);
   await ask('PUT', '/config/s', { validateNewSchemas: false });

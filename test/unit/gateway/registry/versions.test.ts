@@ -70,7 +70,7 @@ test('an import preserves versions and IDs, and never overwrites a schema with t
   assert.equal(await codeOf('POST', '/subjects/s/versions', { ...first, schema: '"int"' }), 42205);
 });
 
-test('a forced schema may be incompatible', async () => {
+test('force=true registers an incompatible schema', async () => {
   await register({ schema });
   assert.equal(await codeOf('POST', '/subjects/s/versions', { schema: '"int"' }), 409);
   assert.equal(await codeOf('POST', '/subjects/s/versions?force=true', { schema: '"int"' }), undefined);
@@ -135,7 +135,7 @@ test("an import may reuse a deleted schema's ID with different metadata, but not
   assert.deepEqual(((await ask('GET', '/schemas/ids/1')) as { metadata: object }).metadata, imported.metadata);
 });
 
-test('the list of schemas names aliases on request, and includes the subjects that they stand for', async () => {
+test('aliases=true lists the aliases of each schema, and includes the subjects they point to', async () => {
   for (const subject of ['s', 'also', ':.c:s']) await register({ schema }, subject);
   for (const alias of ['alias2', 'alias1', ':.c:alias3']) await ask('PUT', `/config/${alias}`, { alias: 's' });
   await ask('PUT', '/config/alien', { alias: 'missing' });
@@ -148,7 +148,7 @@ test('the list of schemas names aliases on request, and includes the subjects th
   assert.deepEqual(await listed('subjectPrefix=:*:&aliases=true'), [':.c:s :.c:alias3', 'also', 's alias1 alias2']);
 });
 
-test('contexts are listed and deleted below the path of a context, too', async () => {
+test('contexts can also be listed and deleted under /contexts/NAME', async () => {
   await register({ schema }, ':.c:s');
   assert.deepEqual(await ask('GET', '/contexts/.other/contexts'), ['.', '.c']);
   assert.equal(await codeOf('DELETE', '/contexts/.other/contexts/.c'), 42211);
@@ -157,7 +157,7 @@ test('contexts are listed and deleted below the path of a context, too', async (
   assert.deepEqual(await ask('GET', '/contexts'), ['.']);
 });
 
-test('an invalid Avro namespace needs validateNewSchemas=false, and stays usable after that is reset', async () => {
+test('a schema with an invalid Avro namespace can be registered only with validateNewSchemas=false', async () => {
   const body = { schema: schema.replace('"name":"R"', '"name":"R","namespace":"a-bad.namespace"') };
   assert.equal(await codeOf('POST', '/subjects/s/versions', body), 42201);
   await ask('PUT', '/config', { validateNewSchemas: false });

@@ -27,7 +27,7 @@ async function settle(): Promise<void> {
   for (let index = 0; index < 20; index++) await turn();
 }
 
-test('items begin without waiting for responses, which come in the order of the items', async () => {
+test('items are processed concurrently, and their responses are returned in order', async () => {
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();
@@ -49,7 +49,7 @@ test('items begin without waiting for responses, which come in the order of the 
   assert.equal((await responses.next()).done, true);
 });
 
-test('items wait when their total size is too large', async () => {
+test('no new item starts while the items in flight exceed the size limit', async () => {
   const { items, begin, begun } = workOf(5);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 15 });
   const first = responses.next();
@@ -61,7 +61,7 @@ test('items wait when their total size is too large', async () => {
   assert.equal(begun.length, 3);
 });
 
-test('an error follows the earlier responses and stops further work', async () => {
+test('an error is raised after the earlier responses, and stops further work', async () => {
   const { items, begin, begun, isRead } = workOf(9);
   const responses = responsesInOrder(items, begin, { maxItems: 3, maxSize: 1000 });
   const first = responses.next();

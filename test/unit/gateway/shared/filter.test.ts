@@ -42,7 +42,7 @@ const found: readonly [string, boolean][] = [
 ];
 
 for (const [text, expected] of found)
-  test(`a filter: ${text}`, () => assert.equal(parseFilter(text)(record), expected));
+  test(`the filter ${text} is evaluated correctly`, () => assert.equal(parseFilter(text)(record), expected));
 
 test('a very long number is handled quickly', () => {
   const long = { value: '9'.repeat(1_000_000) };

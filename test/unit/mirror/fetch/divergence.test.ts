@@ -13,7 +13,7 @@ function epochsOf(log: readonly number[]): LeaderEpochs {
   return epochs;
 }
 
-test('the common end is the length of the common prefix, after any series of unclean elections', () => {
+test('the divergence offset is the end of the common prefix, after any series of unclean elections', () => {
   let deepest = 0;
   for (let seed = 1; seed <= 2000; seed++) {
     const random = new SeededRandom(seed);

@@ -20,7 +20,7 @@ test('only whole batches between the fetch offset and the high watermark are tak
   assert.partialDeepStrictEqual(partial, { nextOffset: 6, hasUncommitted: false, isCorrupt: false });
 });
 
-test('missing offsets before and between batches are gaps', async () => {
+test('missing offsets before or between batches are reported as gaps', async () => {
   assert.equal(committedBatches(batch(2), 1, 9).hasGaps, true);
   assert.equal(committedBatches(Buffer.concat([0, 3].map(batch)), 0, 9).hasGaps, true);
   assert.equal(committedBatches(batch(0), 1, 9).hasGaps, false);

@@ -11,7 +11,7 @@ function partitionOf(configs: Record<string, string> = {}, nowMs = 0): MirroredP
   return new MirroredPartition(fetchedTopic(topic), 0, 200_000, nowMs);
 }
 
-test('under a steady load the lag is the age of the last high watermark that was reached', () => {
+test('under steady load, the time lag is the age of the last high watermark that the mirror reached', () => {
   const partition = partitionOf();
   for (let round = 1; round <= 10; round++) {
     partition.onSourceResponse(0, 10 * round, 1000 * round);
@@ -48,7 +48,7 @@ test('a restarted initial copy measures its lag from its start, however old its 
   );
 });
 
-test('an initial copy is allowed a minute even with zero tombstone retention', () => {
+test('an initial copy has a one-minute grace period, even with delete.retention.ms=0', () => {
   const partition = partitionOf({ 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '0' });
   partition.onCopyStart(hourMs);
   partition.onSourceResponse(0, 100, hourMs);
@@ -62,7 +62,7 @@ test('an initial copy is allowed a minute even with zero tombstone retention', (
   assert.equal(partition.mayMissTombstones(hourMs + 1), true);
 });
 
-test('a diverged partition stays failed until its log is truncated, and a deleted one continues', () => {
+test('a diverged partition stays failed until truncated, but a deleted partition can resume', () => {
   const partition = partitionOf();
   partition.described(0, 10, -1);
   partition.fail('diverged', '', 7);
@@ -74,7 +74,7 @@ test('a diverged partition stays failed until its log is truncated, and a delete
   assert.equal(partition.aligned(), true);
 });
 
-test('neither a timestamp in the future nor a raised retention hides missed tombstones', () => {
+test('missed tombstones are detected despite future timestamps or a raised delete.retention.ms', () => {
   const compacted = (hours: number, nowMs: number) =>
     partitionOf({ 'cleanup.policy': 'compact', 'delete.retention.ms': String(hours * hourMs) }, nowMs);
   const first = compacted(1, hourMs);

@@ -32,7 +32,7 @@ test('each write rule selects the expected offsets after an earlier copy', () =>
   assert.deepEqual(copied.plan('g', [at(5, 'note')], [], 'changes').write, [at(5, 'note')]);
 });
 
-test('offsets are written again for a topic that is copied again, and for a group that returns', () => {
+test('offsets are synced again after their topic or group has been forgotten', () => {
   for (const forget of [
     (c: CopiedOffsets) => c.forgetTopics(new Set(['t'])),
     (c: CopiedOffsets) => c.forgetGroups(new Set(['g'])),
@@ -44,7 +44,7 @@ test('offsets are written again for a topic that is copied again, and for a grou
   }
 });
 
-test('over any history, a copy follows the source, and an offset that was committed here is never lowered', () => {
+test('copied offsets always follow the source, and locally committed offsets are never lowered', () => {
   const step = fc.tuple(fc.constantFrom('source', 'here', 'amnesia', 'changes', 'renewal', 'differences'), fc.nat(20));
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
@@ -76,7 +76,7 @@ test('a local rewind is kept, but an offset lowered by truncation follows the so
   assert.deepEqual(copied.plan('g', [at(9)], [at(3, truncatedOffsetMetadata)], 'differences').write, [at(9)]);
 });
 
-test('offsets are final once they stop changing, with a longer wait if no member joins their group', () => {
+test('offsets are final after a quiet period, which is longer for groups without a protocol type', () => {
   const activity = new OffsetActivity();
   const isFinal = (protocolType: string, offset: number, nowMs: number) => {
     activity.observe('g', [at(offset)], nowMs);

@@ -31,7 +31,7 @@ async function serve(t: TestContext, listener: RequestListener, tls?: { key: str
   return `http${tls ? 's' : ''}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('versions, soft deletions, contexts and settings are planned once, and nothing is deleted', () => {
+test('the plan copies versions, soft deletions, contexts and settings once, and deletes no schema', () => {
   const state = stateWith(schema('a', 1, 1), schema('gone', 1, 9));
   state.apply({ kind: 'config', subject: 'a', value: { compatibilityLevel: 'NONE' } });
   const configs = new Map<string, Config | null>([

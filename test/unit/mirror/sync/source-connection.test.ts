@@ -28,7 +28,7 @@ test('key stores are converted to PEM, and irrelevant configs are dropped', asyn
   await assert.rejects(portableProperties({ 'security.protocol': 'SSL', ...stores }), /^ConfigError: cannot read /);
 });
 
-test('the command stores its JAAS file, and a broker never uses its own or a token file', async (t) => {
+test('the command stores its JAAS config, and a broker never uses local JAAS or token files', async (t) => {
   const file = join(tempDirFor(t), 'jaas.conf');
   writeFileSync(file, `KafkaClient { ${jaas('PLAIN', { username: 'me', password: 'hunter2' })} };`);
   process.env.KAFKA_OPTS = `-Djava.security.auth.login.config=${file}`;

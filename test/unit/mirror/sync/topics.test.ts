@@ -35,7 +35,7 @@ test("patterns match whole names, and never the brokers' own topics", () => {
   assert.equal(groupSelection({ groupsInclude: [], groupsExclude: [] })('a'), false);
 });
 
-test('topic and broker configs are copied, but defaults only for retention', () => {
+test('topic and broker configs are copied, but the only defaults copied are for retention', () => {
   const { configs, leftOut } = copiedConfigs({ topicPropertiesExclude: ['flush\\..*'] }, [
     ...described('default', { 'retention.ms': '604800000', 'cleanup.policy': 'delete', 'segment.ms': '604800000' }),
     ...described('file', { 'max.message.bytes': '5000000', 'message.format.version': '2.1-IV2', 'flush.ms': '1' }),
@@ -66,7 +66,7 @@ test('some configs are never copied, and delayed delivery configs always are', (
   }
 });
 
-test('a config that the source removes is removed, but excluded ones and the retention stay', () => {
+test('a config removed at the source is removed locally, except for excluded and retention configs', () => {
   const definition = { topicPropertiesExclude: ['retention.ms'] };
   const copied = copiedConfigs(
     definition,
@@ -134,7 +134,7 @@ test('a missing or hidden topic blocks a promotion, and a recreated one is fatal
   assert.equal(outcome('A', { ...topic(null), errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED }), 'blocked');
 });
 
-test('findings have at most 100 sentences, and the fatal ones come first', () => {
+test('findings are limited to 100 messages, with fatal findings first', () => {
   const findings = new Findings();
   for (let index = 0; index < 500; index++) findings.block(`Blocker ${index}.`);
   findings.refuse('Fatal.');
@@ -164,7 +164,7 @@ test('the timestamp limits and the segment time are copied from a source of any 
   assert.deepEqual(copied({ 'segment.ms': '7200000000' }), { 'segment.ms': '7200000000' });
 });
 
-test('a topic counts as deleted only after a sustained absence, and an empty list is not trusted at first', () => {
+test("a topic counts as deleted only after a sustained absence from the source's metadata", () => {
   const absent = new AbsentTopics({ refreshIntervalMs: 10_000 } as MirrorDefinition);
   const at = (nowMs: number, names: string[], listedCount: number) => {
     const findings = new Findings();

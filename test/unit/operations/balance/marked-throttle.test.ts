@@ -12,6 +12,6 @@ test("a run adds and removes its own throttle entries, and keeps an operator's",
   }
 });
 
-test('a marked rate is close to the one that was asked for, and never 0', () => {
+test('a marked throttle rate is close to the requested rate, and is never 0', () => {
   assert.deepEqual([62.5, 5e7, 1234567.8].map(markedRate), ['317', '50000317', '1234317']);
 });

@@ -80,7 +80,7 @@ test('of two partitions with the same traffic the smaller one moves', () => {
   );
 });
 
-test('a larger disk gets more bytes, and a full one none', () => {
+test('data is balanced in proportion to disk capacity, and never exceeds the free space', () => {
   const partitions = times(200, (at) => partition(at, [1 + (at % 2)], { sizeBytes: at < 100 ? 1e9 : 1e6 }));
   const sized = plan({ brokers: [broker(1, { capacityBytes: 3e12 }), broker(2, { capacityBytes: 1e12 })], partitions });
   assert.ok(Math.abs(sized.brokers[1].after.disk / 25e9 - 1) <= 0.1);

@@ -115,7 +115,7 @@ test('a move is not cancelled if its new replica is needed for the minimum ISR',
   assert.deepEqual([lines.at(-1), cluster.moving.size], ['Not cancelled, because the new replicas are needed: 1.', 1]);
 });
 
-test('the moves of a killed run are finished by the next, and those of another command are left alone', async () => {
+test("a run finishes the moves of a killed run, but does not touch another command's moves", async () => {
   const cluster = unbalancedCluster();
   cluster.after(minuteMs, () => (cluster.isCutOff = true));
   await assert.rejects(balanceOnce(cluster, runOf().settings), /The throttle may still be set/);
@@ -190,7 +190,7 @@ async function runForADay(cluster: SimulatedCluster): Promise<string[]> {
   return cluster.begun.filter(({ atMs }) => atMs > startMs + 12 * 60 * minuteMs).map(({ name }) => name);
 }
 
-test('auto converges under noisy loads, with many small partitions and with a few huge ones', async () => {
+test('balance auto converges under noisy load, with many small or a few huge partitions', async () => {
   let late = 0;
   const seeds = byLength(8, 100);
   for (let seed = 1; seed <= seeds; seed++) {
@@ -211,7 +211,7 @@ test('auto converges under noisy loads, with many small partitions and with a fe
   assert.ok(late <= seeds, `${late} late moves`);
 });
 
-test('auto ignores a short spike, and follows a lasting change', async () => {
+test('balance auto ignores a short spike, and reacts to a lasting change', async () => {
   const partitions = Array.from({ length: 40 }, (_, at) => partition(at, [1 + (at % 2)], { outBytesPerSecond: 1e6 }));
   const cluster = new SimulatedCluster({ brokers: [broker(1), broker(2)], partitions }, new SeededRandom(1));
   const setFirstBroker = (outBytesPerSecond: number) => (): void => {

@@ -93,7 +93,7 @@ class World {
   }
 }
 
-test('once a command has acquired the lease, no earlier holder confirms it again', async () => {
+test('once a command acquires the lease, no earlier holder can confirm it', async () => {
   let lostCount = 0;
   for (let seed = 1; seed <= byLength(40, 2000); seed++) {
     const world = new World(seed);
@@ -123,7 +123,7 @@ test('once a command has acquired the lease, no earlier holder confirms it again
   assert.ok(lostCount > 0);
 });
 
-test('a command that does not wait refuses a live holder, and takes over from a dead one', async () => {
+test('a command that does not wait fails if the lease holder is alive, and takes over if it is dead', async () => {
   const world = new World(1);
   let takenAtMs = 0;
   const first = world.hold('drain', async (lease) => {
@@ -164,7 +164,7 @@ test('the lease does not expire while the cluster accepts no writes', async () =
   }
 });
 
-test('a holder is stored as one list entry, and counts as exited only on its own machine', () => {
+test('a lease holder is encoded as one list entry, and its exit is detected only on its own host', () => {
   const own = thisProcess('node add a,b=ü.properties');
   assert.doesNotMatch(encodeHolder(own), /[,\s]/);
   assert.deepEqual(decodeHolder(encodeHolder(own)), own);

@@ -42,14 +42,14 @@ test('the partitions of a broker that does not respond have an unknown lag, and 
   assert.match(localBlockers(status).blockers[1]!, /^1 partition that no broker reports: orders/);
 });
 
-test('an aligning partition has a lag in seconds, but none in records', () => {
+test('a partition in LOG_ALIGNMENT has a known time lag, but an unknown record lag', () => {
   const status = statusOf(broker(1), broker(2, { mirroring: 0, aligning: 1, error: 'unreachable' }));
   assert.deepEqual([status.state, status.lagRecords, status.lagSeconds], ['LOG_ALIGNMENT', null, 2]);
   assert.match(mirrorProblems(status)[0]!.what, /cannot fetch orders: unreachable/);
   assert.deepEqual([localBlockers(status).blockers.length, localBlockers(status).isFatal], [1, false]);
 });
 
-test('the latest definition counts, and reports of an earlier one do not', () => {
+test('status uses the latest mirror definition, and ignores reports about earlier definitions', () => {
   const status = statusOf(broker(1), broker(2, {}, { version: 2, state: 'PAUSED' }));
   assert.deepEqual([status.state, status.topics[0]!.state, status.lagRecords], ['PAUSED', 'PAUSED', null]);
   assert.equal(localBlockers(status).isFatal, true);
@@ -73,7 +73,7 @@ test('a topic that the user may not describe is still listed, and an unknown mir
   assert.throws(() => mirrorStatus('new', [broker(1)], []), /There is no mirror new; the cluster has old/);
 });
 
-test('the advice for a rejected batch names the command that tries it again', () => {
+test('the advice for a rejected batch suggests mirror recover', () => {
   assert.match(mirrorProblems(statusOf(broker(1), failing('rejected')))[0]!.advice, /mirror recover old` try again/);
 });
 

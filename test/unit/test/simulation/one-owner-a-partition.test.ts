@@ -26,7 +26,7 @@ test("a partition's previous owner commits no more offsets for it", () => {
   );
 });
 
-test('a late assignment does not give a member a partition that another has owned since', () => {
+test('a stale assignment does not return a partition that another member has since owned', () => {
   const checker = new OneOwnerAPartition();
   checker.owned(member('b', 5), [1]);
   checker.owned(member('a', 4), [1]);

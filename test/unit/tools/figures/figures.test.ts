@@ -39,13 +39,13 @@ function stored(
   return [run, { ...origin, clusters, measurements, timelines: [], warnings: [], failures: [] }];
 }
 
-test('the pages have the figures of the stored results', () => {
+test('the figures in the docs match the stored results', () => {
   for (const [path, text] of freshFiles())
     assert.equal(readSource(path), text, `${path}: run node tools/figures/main.ts`);
   assert.throws(() => withFigures('no markers', 'figures', ''), /no markers/);
 });
 
-test('every row has a run and every run has rows, and the comparisons take at most 75 minutes', () => {
+test('table rows and benchmark runs match, and the comparisons take at most 75 minutes', () => {
   assert.deepEqual(
     new Set([...kafkaRows, ...queueRows, ...mirrorRows].map(({ run }) => run)),
     new Set(publishedRuns.map(({ name }) => name)),
@@ -53,7 +53,7 @@ test('every row has a run and every run has rows, and the comparisons take at mo
   assert.ok(publishedRuns.reduce((sum, { name, minutes }) => sum + (runs.includes(name) ? minutes : 0), 0) <= 75);
 });
 
-test("with any runs measured, the README's rows are rows of the page, with the same numbers in both languages", () => {
+test("the README's figures match the full results page, in both languages", () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom(...runs), fc.integer({ min: 1, max: 500 }), fc.subarray(['noisy']))),
@@ -79,7 +79,7 @@ test('the README includes the worst row with its warning mark, even if it is not
   assert.match(renderHeadlines(reports, 'english'), /^\| Java producer.* 50 \| 100 \| 2\.0× worse † \|$/m);
 });
 
-test('results of an earlier commit count as not measured, and a cold Apache Kafka gets no verdict', () => {
+test('results of an earlier commit are ignored, and Apache Kafka without a warm-up gets no verdict', () => {
   const page = pageOf(stored('start', 10), stored('fleet', 10, { commit: 'b', seconds: 60 }));
   assert.match(page, /^\| Startup.* not measured \|$/m);
   assert.match(page, /^\| Fleet.* 10 \| 100 \| inconclusive † \|$[\s\S]*less than its 180 s/m);

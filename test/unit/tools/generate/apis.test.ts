@@ -27,11 +27,11 @@ test('each listener has an API once, and only APIs that Apache Kafka has on that
   }
 });
 
-test('each API has a check of the permissions that it needs', () => {
+test('every API has an authorization check', () => {
   assert.deepEqual(apisWithoutCheck(), []);
 });
 
-test('an API whose handler would not run its check is found', () => {
+test('an API with a missing or ineffective authorization check is detected', () => {
   const forwards = forwarded(() => {});
   const decodes = decoded(() => {});
   const checked = onCluster('Alter');

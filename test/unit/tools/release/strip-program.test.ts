@@ -34,7 +34,7 @@ function sectionsOf(program: Buffer): Uint8Array[] {
   });
 }
 
-test('a stripped program has its loaded sections and their names, and no others', () => {
+test('a stripped executable keeps only its loaded sections and the section names', () => {
   const sections = (minLength: number) => fc.array(fc.uint8Array(), { minLength });
   const property = fc.property(sections(1), sections(0), fc.uint8Array(), (loaded, others, names) => {
     const stripped = stripProgram(programOf(loaded, others, names));

@@ -54,7 +54,7 @@ function isRunning(pid: number): boolean {
   return /^\s*[^Z\s]/.test(stdout);
 }
 
-test('a file that misses its deadline is killed with its descendants, and fails with what it reported', async (t) => {
+test('a test file that misses its deadline is killed with its descendants, and counts as failed', async (t) => {
   const head = `import { spawn, spawnSync } from 'node:child_process'; import test from 'node:test';
     const sleeper = (name) => ['-c', 'sleep 1000 & echo $! > "$0"; ' + (name === 'orphan' ? '' : 'wait'), import.meta.dirname + '/' + name];`;
   const sources = {

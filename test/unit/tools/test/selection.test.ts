@@ -38,7 +38,7 @@ test('a file needs a program if it imports the skip helper, directly or indirect
   }
 });
 
-test('every test file is selected once, and the short run covers every Node-only kind', () => {
+test('every test file is selected once, and the short run includes every Node-only test category', () => {
   const files = globSync('test/**/*.test.ts', { cwd: repositoryRoot });
   const table = readFileCosts();
   const { short, needingPrograms, long } = selectFiles(files, filesNeedingPrograms(), table);

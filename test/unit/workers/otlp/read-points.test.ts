@@ -56,7 +56,7 @@ test('gauges and sums are read as they were written', () => {
   );
 });
 
-test("after any push, even a corrupt one, the page parses in both formats and uses none of the node's metric names", () => {
+test("corrupt client metrics never break /metrics or collide with the node's metric names", () => {
   const damages = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   fc.assert(
     fc.property(families, damages, (written, changes) => {
@@ -86,7 +86,7 @@ test('a push with too many points is read only up to the limit, and truncated by
   assert.equal(readPoints(bytes.subarray(0, -1)), null);
 });
 
-test('long texts are truncated, and a series with many of them is left out', () => {
+test('long label values are truncated, and a series with many long labels is dropped', () => {
   const long = 'x'.repeat(5000);
   const labels = Array.from({ length: 10 }, (_, at) => [`label${at}`, long] as const);
   const samples = [labels.slice(0, 1), labels].map((own) => ({ suffix: '', labels: own, value: 1 }));

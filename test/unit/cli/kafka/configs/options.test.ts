@@ -5,14 +5,14 @@ import { parseOptions } from '../../../../../cli/kit/option-parser.ts';
 
 const task = (line: string) => readTask(parseOptions(program.options, `--bootstrap-server a:1 ${line}`.split(' ')));
 
-test('configs are read with values in brackets', () => {
+test('config values in brackets may contain commas and equals signs', () => {
   const read = (text: string) => Object.fromEntries(parseConfigs(text));
   assert.deepEqual(read('a=1,b=[x,y=z], c = 3 ,'), { a: '1', b: 'x,y=z', c: '3' });
   assert.deepEqual(read('a='), { a: '' });
   for (const text of ['', 'a', 'a=b=c', 'a=1,b']) assert.throws(() => parseConfigs(text), /key=val/, text);
 });
 
-test('entities are named by type and name, or in the short form', async () => {
+test('entities are selected with --entity-type and --entity-name, or with flags such as --topic', async () => {
   const pair = [
     { type: 'users', name: '' },
     { type: 'clients', name: 'c' },

@@ -14,7 +14,7 @@ function chosen(options: Readonly<Record<string, string>>): string {
     .join(' ');
 }
 
-test('partitions are chosen by topic and number, or by rules', () => {
+test('partitions are selected with --topic and --partitions, or with --topic-partitions', () => {
   assert.equal(chosen({ topic: 'a', partitions: '0,3' }), 'a0 a3');
   assert.equal(chosen({ 'topic-partitions': 'a:1-3,b:3' }), 'a1 a2 b3');
   assert.equal(chosen({ 'topic-partitions': 'a:2-,b:-1' }), 'a2 a3 b0');

@@ -21,7 +21,7 @@ async function shell(file: string, ...command: string[]): Promise<string> {
   return stdout;
 }
 
-test('the paths of older shells lead to the same state, and the root does not list them', async () => {
+test('legacy metadata shell paths still work, but are not listed in the root', async () => {
   assert.equal(await shell(log, 'ls', '/'), 'image\nlocal\n');
   assert.equal(await shell(log, 'ls', '/topics'), 'foo\n');
   const data = JSON.parse(await shell(log, 'cat', '/topics/foo/1/data')) as object;
@@ -61,7 +61,7 @@ test("partitions are printed as JSON in Jackson's layout", async () => {
   assert.match(text, /\n {2}"partitionEpoch" : 7\n\}\n$/);
 });
 
-test('a directory is read from its latest snapshot, and a later segment is read with the preceding state', async (t) => {
+test('the shell loads the latest snapshot and then replays the later segment', async (t) => {
   const home = tempDirFor(t);
   const metadata = join(home, '__cluster_metadata-0');
   mkdirSync(metadata);
@@ -83,7 +83,7 @@ test('a directory is read from its latest snapshot, and a later segment is read 
   for (const place of [home, metadata, later]) assert.equal(await shell(place, 'ls', '/topics'), 'foo\nnew\n');
 });
 
-test('transactions take effect when they end', async (t) => {
+test('only completed metadata transactions take effect', async (t) => {
   const path = join(tempDirFor(t), segment(0));
   copyFileSync(log, path);
   const writer = new MetadataBatchWriter(checksum, await loadMetadataRecordCodec());

@@ -21,7 +21,7 @@ test('a plan keeps its order and round-trips', () => {
   assert.deepEqual(parsePlan(planText(plan)), plan);
 });
 
-test('plans that cannot be carried out are refused', () => {
+test('invalid reassignment plans are rejected', () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['{}', /list cannot be empty/],
     ['{"version": 2}', /version field value 2/],

@@ -6,7 +6,7 @@ import { parseInitialControllers } from '../../../../../cli/kit/storage/initial-
 const one = 'JEXY6aqzQY-32P5TStzaFg';
 const two = 'MvDxzVmcRsaTz33bUuRU6A';
 
-test('voters are read with their directories', () => {
+test('initial controllers are parsed with their endpoints and directory IDs', () => {
   const voter = (id: number, host: string, port: number, directoryId: string) => ({
     id,
     directoryId,

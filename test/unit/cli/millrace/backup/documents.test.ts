@@ -69,7 +69,7 @@ test('every changed bit and every truncation of a manifest is refused', () => {
   }
 });
 
-test('arbitrary JSON in any field, with a valid checksum, is read unchanged or rejected with its location', () => {
+test('any JSON value in a manifest field is read unchanged or rejected with its JSON path', () => {
   const names = (value: object) => fc.constantFrom(...Object.keys(value));
   const property = fc.property(fc.jsonValue(), names(manifest), names(topic), (value, field, topicField) => {
     for (const changed of [

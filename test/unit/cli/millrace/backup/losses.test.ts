@@ -42,7 +42,7 @@ test('a backup warns of records written and deleted since the last one, except i
   assert.equal(warnings(150, {}, true, 'app-counts-repartition'), '');
 });
 
-test('prune keeps the last backup of a lost cluster whose successor has the same id', async () => {
+test('prune keeps the last backup of a lost cluster even if its replacement has the same cluster ID', async () => {
   const kept = async (...backups: (readonly [topicIds: string[], internalTopicIds?: string[]])[]) => {
     const manifests = backups.map(([ids, internalTopicIds], index) => {
       const topics = ids.map((id) => ({ id }));

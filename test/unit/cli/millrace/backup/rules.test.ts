@@ -116,7 +116,7 @@ test('a transactional offset takes effect at its marker, even with a backup in b
   assert.equal(new OffsetReplay().replay(0, log[5]!), true);
 });
 
-test('a long history is thinned, and never puts a group ahead of where it was', () => {
+test('a downsampled offset history never returns an offset that the group had not yet committed', () => {
   const replay = new OffsetReplay(20);
   replay.replay(0, Buffer.concat(logOf(Array.from({ length: 500 }, (_, at) => at))));
   const [entry] = replay.offsets;

@@ -95,7 +95,7 @@ test('records become due during a stall, and unsent records count with their wai
   assert.ok(Math.abs(tally.endToEndLatency.percentileMs(100) / 3900 - 1) < 0.01);
 });
 
-test('a prebuilt batch fits the batch size, holds almost all due records, and is intact under a new header', async () => {
+test('a prebuilt batch respects the batch size, and stays valid when its header is replaced', async () => {
   const workload = { ...defaultWorkload, recordBytes: 20, batchBytes: 16_384, isKeyed: true, rate: 1 };
   const batches = await PrebuiltBatches.build(workload);
   for (let due = 1; due < batches.maxRecords + 5; due++) {
@@ -167,7 +167,7 @@ test('the search finds the highest passing rate to within 8%, and lowers a rate 
   assert.ok(confirmed <= 4e5 && confirmed > 3e5);
 });
 
-test('the partition count ends at the target, and each earlier step adds whole topics', () => {
+test('the partition steps end at the target count, and each earlier step adds whole topics', () => {
   fc.assert(
     fc.property(fc.oneof(integers(1, 50), integers(1, 1e7)), integers(1, 100), (count, steps) => {
       const { perTopic, counts } = stepsTo(count, steps);
@@ -212,7 +212,7 @@ function partitionsOf(topics: number, perTopic: number) {
   });
 }
 
-test('each partition and client belongs to one thread, and clients use a single topic if they divide evenly', () => {
+test('each partition and client is assigned to exactly one thread', () => {
   const count = integers(1, 12);
   fc.assert(
     fc.property(integers(1, 4), count, count, count, count, (topics, perTopic, producers, consumers, maxThreads) => {

@@ -5,7 +5,7 @@ import fc from '../../../../support/samples/fast-check.ts';
 
 const assertClose = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
 
-test('p-values are correct for disjoint, identical and touching samples', () => {
+test('p-values are correct for disjoint, identical and overlapping samples', () => {
   assertClose(rankTest([1, 2, 3], [4, 5, 6]), 2 / 20);
   assertClose(rankTest([1, 2, 3, 4, 5, 6, 7], [8, 9, 10, 11, 12, 13, 14]), 2 / 3432);
   assertClose(rankTest([1, 2, 3], [1, 2, 3]), 1);

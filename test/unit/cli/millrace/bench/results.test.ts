@@ -97,7 +97,7 @@ test('names are escaped on the page and in the terminal, and the page is self-co
   assert.ok(!reportLines(report).join('').includes('\x1b'));
 });
 
-test('a damaged result file is refused with its cause, or can still be shown', () => {
+test('a corrupt result file is either rejected with the cause or rendered without an error', () => {
   const { report } = file('a', measurement(100, 100), { ...measurement(1, 1), name: 'Life', partitionCount: 5 });
   const text = JSON.stringify(report);
   assert.deepEqual(parseReport(text, 'a'), report);

@@ -71,7 +71,7 @@ test('a workload file reads the same with a BOM and CRLF, and options take prece
   assert.equal(String(payload.bytes), 'four');
 });
 
-test('a workload file with a missing, wrong or unsupported setting is refused by name', () => {
+test('a missing, invalid or unsupported workload setting is rejected with its name', () => {
   const refuses = (text: string, cause: RegExp) => assert.throws(() => parseWorkload(text, 'w.yaml'), cause);
   refuses('', /^CommandError: w.yaml is not a workload that can be run: it must be an object/);
   refuses(workloadText.replace('topics: 2', ''), /topics must be a whole number/);
@@ -101,7 +101,7 @@ test('options that contradict each other are refused', () => {
   assert.throws(() => workloadOf({ payload: 'no-such-file' }), /Cannot read no-such-file/);
 });
 
-test('a workload file with ten million records per second runs at the highest rate', (t) => {
+test('a producerRate of ten million in a workload file means an unlimited rate', (t) => {
   const file = join(tempDirFor(t), 'workload.yaml');
   writeFileSync(file, workloadText.replace('50000', '10000000'));
   assert.equal(readWorkloadFile(file, true).workload.rate, null);

@@ -65,7 +65,7 @@ test('a twofold difference is always detected at 10% noise, and is rarely dismis
   }
 });
 
-test('fewer than five rounds are inconclusive, but two steady ones exclude a large regression', () => {
+test('fewer than five rounds are inconclusive, but two steady rounds rule out a large regression', () => {
   for (const rounds of [1, 2, 4]) {
     const { unclear, mayBeWorse } = verdictsOn(1, 0.01, rounds);
     assert.deepEqual([unclear, mayBeWorse], [trials, rounds === 1 ? trials : 0]);

@@ -7,7 +7,7 @@ import { KafkaError } from '../../../../../client/errors.ts';
 
 const client = {} as Client;
 
-test('a check that is not authorized or gets no response says so, and the others still report', async () => {
+test('an unauthorized or timed-out check is reported, and the other checks still run', async () => {
   const error = new KafkaError(errorCode.CLUSTER_AUTHORIZATION_FAILED, 'configs');
   const checks = [
     { subject: 'the configs', run: () => Promise.reject(error) },

@@ -83,7 +83,7 @@ test('the cluster ID comes from the first variable that is set', () => {
   assert.equal(clusterIdOf({}), undefined);
 });
 
-test('the console, the registry and the REST proxy can be reached from outside, unless the user closes them', () => {
+test('the HTTP gateway listens on all interfaces, unless the user restricts it', () => {
   const places = (environment: Environment, mounted = '') =>
     parseBrokerConfig(read(environment, mounted)).gatewayListeners.map(({ host, port }) => `${host}:${port}`);
   assert.deepEqual(places({}), ['0.0.0.0:8081']);

@@ -63,7 +63,7 @@ test("metrics are fetched from the broker's host, never from the local loopback 
   assert.throws(() => metricsAddress('', 'localhost'), /reports no metrics address/);
 });
 
-test('a broker that does not list its metrics listener has the default one', () => {
+test('the default metrics listener is assumed if a broker does not report that config', () => {
   assert.equal(metricsListenerIn([]), 'http://127.0.0.1:9644');
   assert.equal(metricsListenerIn([{ name: 'millrace.metrics.listener', value: '' }]), '');
 });

@@ -29,7 +29,7 @@ test('any string is parsed as a pattern list or rejected as an invalid argument'
   );
 });
 
-test('the expected time follows the lower of the sampled rate and the throttle', () => {
+test('the estimated copy time uses the lower of the sampled rate and the throttle', () => {
   assert.match(timeFinding(3.6e12, 1e9, 1e8).text, /about 10 hours at 100 MB\/s \(the throttle/);
   assert.match(timeFinding(6e10, 1e8, 1e9).text, /about 10 minutes at 100 MB\/s \(a short sample/);
   assert.equal(timeFinding(6e10, null, null).level, 'unknown');

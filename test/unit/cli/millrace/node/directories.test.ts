@@ -11,7 +11,7 @@ import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 const service = 54_321;
 const skip = process.geteuid?.() !== 0 && 'only root can act as another user';
 
-test("root formats as the parent's owner, and a node reports a root-owned directory", { skip }, async (t) => {
+test("root formats as the parent directory's owner, and a root-owned directory is reported", { skip }, async (t) => {
   const home = tempDirFor(t);
   chmodSync(home, 0o755);
   chownSync(home, service, service);
@@ -24,7 +24,7 @@ test("root formats as the parent's owner, and a node reports a root-owned direct
     'controller.listener.names=CONTROLLER',
   ];
   writeFileSync(file, [...lines, `log.dirs=${data}`].join('\n'));
-  // The owner may be unable to read the installation.
+  // Nothing may be imported after dropping root, because the owner may be unable to read the installation.
   const hooks = registerHooks({
     resolve(specifier, context, next) {
       assert.ok(process.geteuid!() === 0 || specifier.startsWith('node:'), `${specifier} is imported without root`);

@@ -41,7 +41,7 @@ test('a controller may stop if a majority of the voters remains available', () =
   assert.deepEqual(risks(2, [member(1), member(2)]), [true]);
 });
 
-test('a replica without a leader to copy from is not waited for', () => {
+test('a leaderless partition does not count as lagging', () => {
   const partitions = [
     partition(0, [1, 2], { inSync: [2], leader: 2 }),
     partition(1, [1], { inSync: [], leader: -1 }),

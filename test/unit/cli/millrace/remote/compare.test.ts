@@ -72,7 +72,7 @@ test("a repair removes only this cluster's old, unlisted objects", async () => {
   );
 });
 
-test('an object is missing only if its segment is finished both before and after the listing', async () => {
+test('an object counts as missing only if its segment was finished before and after the listing', async () => {
   const { bucket, store, write, run } = world();
   const [lost, expired, late] = [await write(own('lost')), await write(own('expired')), await write(own('late'))];
   for (const segment of [lost, expired, late]) await bucket.delete(store.keysOf(segment)[1]);

@@ -23,7 +23,7 @@ const commits = [
   { timeMs: 30, offset: 9 },
 ];
 
-test('a group resumes at its offset of that time, and never beyond the restored log end', () => {
+test('a group resumes at its offset at the restore time, capped at the restored log end offset', () => {
   const at = (atMs: number, end: number) => {
     const planned = new Map<string, PlannedGroup>();
     for (const each of positionsAt(partOf(commits), null, atMs, none)) addOffset(planned, each, 'b', end);
@@ -40,7 +40,7 @@ function positionAt(atMs: number, part: GroupsPart, earlier: GroupsPart | null =
   return [position!.commit?.offset, position!.isExact];
 }
 
-test('a group that was deleted later has its offsets, and one that was deleted before has none', () => {
+test("a group's offsets are restored only if the group still existed at the restore time", () => {
   const part = partOf([], { deleted: [{ group: 'g', ...place, history: commits, deletedAtMs: 40 }] });
   const earlier = partOf(commits.slice(0, 1));
   assert.deepEqual(positionAt(25, part, earlier), [8, true]);

@@ -87,7 +87,7 @@ test('a topic comes from the newest backup that has it, and a full restore omits
   await assert.rejects(chosen(lists, ['c'], null), /No backup has the topic c/);
 });
 
-test('a point in time selects the backups on both sides of it, and the topic that had the name then', async () => {
+test('a restore time selects the backups before and after it, and the topics that existed then', async () => {
   const lists = [
     [topic('a'), topic('again', '1')],
     [topic('a'), topic('again', '17'), topic('new', '18')],
@@ -173,7 +173,7 @@ const partition = (...segments: SegmentEntry[]): PartitionEntry => ({
 
 const starts = (segments: readonly SegmentEntry[]) => segments.map(({ startOffset }) => startOffset);
 
-test('between two backups, the earlier one supplies records that were later deleted or compacted', () => {
+test('the earlier of two backups supplies records that were deleted or compacted before the later', () => {
   const before = partition(segment(0, 9), segment(10, 19));
   const history = mergeHistories(before, partition(segment(15, 29), segment(30, 39)), 5);
   assert.deepEqual([history.startOffset, history.certainOffset, history.endOffset], [0, 20, 40]);
@@ -185,7 +185,7 @@ test('between two backups, the earlier one supplies records that were later dele
   assert.deepEqual([acrossGap(0), acrossGap(5)], [[0, 10], [30]], 'no transaction stays open across a gap');
 });
 
-test("a later backup's segments are not borrowed if their indexes lack the earlier leader epochs", () => {
+test('segments are not served from a later backup if their indexes lack the earlier leader epochs', () => {
   const [first, second, third] = [segment(0, 9), segment(10, 19, 1), segment(20, 29, 2)];
   const borrowed = (...later: SegmentEntry[]) =>
     starts(borrowable(mergeHistories(partition(first, second), partition(...later), 5), 30));
@@ -193,7 +193,7 @@ test("a later backup's segments are not borrowed if their indexes lack the earli
   assert.deepEqual(borrowed(second, third), [0, 10]);
 });
 
-test('only segments entirely below the restore point are borrowed', () => {
+test('only segments entirely below the restore point are served directly from the backup', () => {
   const history = historyOf(partition(segment(0, 9), segment(10, 19)), true);
   assert.deepEqual(
     [9, 10, 19, 20].map((end) => borrowable(history, end).length),

@@ -72,7 +72,7 @@ for (const [protocol, step] of [
   });
 }
 
-test('with one epoch and old timestamps, a marker is matched with the nearest marker of another partition', () => {
+test('without epoch bumps, a marker is matched with the nearest marker of another partition', () => {
   const logs = [0, 2].map((lateMs) =>
     [20, 40].flatMap((timeMs) => [batch('data', 1), batch('commit', timeMs + lateMs)]),
   );
@@ -81,7 +81,7 @@ test('with one epoch and old timestamps, a marker is matched with the nearest ma
   assert.deepEqual(brief(pointsAt(logs, 30)), ['3 abort', '3 abort']);
 });
 
-test('with one epoch, a record that is stamped before the previous marker does not commit half of its transaction', () => {
+test('without epoch bumps, a record with an old timestamp does not cause a partial commit', () => {
   const earlier = [batch('data', 5), batch('commit', 10)];
   const outcome = (...others: WrittenBatch[][]) => {
     const { points, isCertain } = decide([earlier, ...others], 400);
@@ -101,7 +101,7 @@ test('with one epoch, a record that is stamped before the previous marker does n
   assert.deepEqual(outcome(late, [batch('data', 110), batch('commit', 900)]), ['1 abort', '1 abort', false]);
 });
 
-test('with one epoch, a producer whose clock is ahead gets its transaction committed everywhere', () => {
+test("without epoch bumps, a transaction commits everywhere even if the producer's clock is ahead", () => {
   const logs = [20, 21].map((timeMs, index) => [batch('data', index === 0 ? 10 : 500), batch('commit', timeMs)]);
   assert.deepEqual(brief(pointsAt(logs, 20)), ['2', '1 commit']);
 });
@@ -167,7 +167,7 @@ function committedIn(log: readonly WrittenBatch[], { endOffset, closings }: Rest
 }
 
 for (const hasOwnEpochs of [true, false]) {
-  test(`random histories ${hasOwnEpochs ? 'with' : 'without'} KIP-890: exactly what was committed by then is read`, () => {
+  test(`${hasOwnEpochs ? 'with' : 'without'} KIP-890, random histories restore exactly the committed records`, () => {
     const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
     for (let seed = firstSeed; seed < firstSeed + byLength(20, 1000); seed++) {
       const { logs, commitsMs, endMs } = randomHistory(new SeededRandom(seed), hasOwnEpochs);

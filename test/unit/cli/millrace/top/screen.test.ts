@@ -33,7 +33,7 @@ test('rates are computed per shard, so a restarted or dead shard does not distor
   assert.deepEqual([loadRates(before, before).bytesIn, loadRates(before, before).busy], [0, 0]);
 });
 
-test('the tables share the screen height, brokers are summed, and an unresponsive broker shows the reason', () => {
+test('top fits its tables to the screen, sums the brokers, and marks unresponsive brokers', () => {
   const rates = loadRates({ shards: [] }, { shards: [shard(0, 1000, 1e6)] });
   const readings = [rates, rates, 'no response'].map((each, at) => ({ node: at + 1, address: `h:${at}`, rates: each }));
   const overview = { time: '2026-01-02T03:04:05.000Z', clusterId: 'c', ...overviewOf(readings) };

@@ -58,7 +58,7 @@ test('reduction leaves out no outcome', () => {
   assert.ok(all.seen.length > 10 && reduced.schedules < all.schedules / 4);
 });
 
-test('a schedule over the bound is cut off, and counted as such', () => {
+test('a schedule that exceeds the step limit is counted as truncated', () => {
   const result = explore(counting(5, true), { maxSteps: 6, reduce: false });
   assert.equal(result.schedules, 0);
   assert.ok(result.truncated > 0);

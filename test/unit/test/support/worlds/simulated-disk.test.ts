@@ -59,7 +59,7 @@ it('tears writes at sectors and pages', async () => {
   assert.ok(sizes.has(0) && sizes.has(20_000) && sizes.size > 10);
 });
 
-it('may lose or keep what is in flight', async () => {
+it('may lose or keep in-flight writes in a crash', async () => {
   const held: (() => void)[] = [];
   const disk = new SimulatedDisk({ files: { f: text('old') }, defer: (_operation, run) => held.push(run) });
   const written = new DiskCalls(disk).write(disk.file('f'), 0, text('new'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countdown } from '#engine/base/countdown.ts';
 
-test('a countdown completes once, with its last call, or at once if there is nothing to wait for', () => {
+test('a countdown completes once when it reaches zero, or immediately if it starts at zero', () => {
   const done: string[] = [];
   countdown(0, () => done.push('empty'));
   const oneDone = countdown(2, () => done.push('two'));

@@ -31,7 +31,7 @@ test('usage stays within the rate, and a new rate applies immediately', () => {
   assert.equal(limiter.waitMs(), 0);
 });
 
-test('an idle limiter saves up no more than its burst', () => {
+test('an idle limiter accumulates at most one burst of credit', () => {
   const { state, limiter } = limited(1000);
   state.nowMs = 3_600_000;
   limiter.record(1000);

@@ -22,7 +22,7 @@ function namesOf(roster: Roster<Member>): number[] {
   return names.sort((a, b) => a - b);
 }
 
-test('a roster has the members that were added and not deleted', () => {
+test('a roster contains exactly the members that were added and not deleted', () => {
   const roster = new Roster<Member>();
   const members = Array.from({ length: 100 }, (_, name) => new Member(name));
   for (const member of members) roster.add(member);
@@ -56,9 +56,9 @@ test('deleting a member during iteration skips no other member', () => {
 
 for (const [what, module, pass] of [
   ['a roster', 'roster', 'const roster = new Roster(); const use = (one) => (roster.add(one), roster.delete(one));'],
-  ['a fresh map', 'fresh-map', 'const map = new FreshMap(); const use = (one, i) => (map.set(i, one), map.delete(i));'],
+  ['a FreshMap', 'fresh-map', 'const map = new FreshMap(); const use = (one, i) => (map.set(i, one), map.delete(i));'],
 ] as const) {
-  test(`members that left ${what} are not retained in the old generation`, () => {
+  test(`removed entries of ${what} are not retained in the old generation`, () => {
     const program = `
       import { setFlagsFromString } from 'node:v8';
       import { runInNewContext } from 'node:vm';
@@ -85,7 +85,7 @@ for (const [what, module, pass] of [
   });
 }
 
-test('a fresh map has the entries that were set and not deleted', () => {
+test('a FreshMap matches a plain Map under insertions and deletions', () => {
   const map = new FreshMap<number, string>();
   const plain = new Map<number, string>();
   for (let i = 0; i < 3000; i++) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SchemaIds } from '#engine/base/schema-ids.ts';
 
-test('readers see exactly the pairs that the writer has counted', () => {
+test('readers see exactly the subject and schema ID pairs with a positive reference count', () => {
   const memory = SchemaIds.allocate();
   const writer = new SchemaIds(memory);
   const reader = new SchemaIds(memory);

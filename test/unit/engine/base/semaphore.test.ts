@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Semaphore } from '#engine/base/semaphore.ts';
 
-test('permits are granted in order, and a permit that is released twice frees one', async () => {
+test('permits are granted in FIFO order, and a double release frees only one permit', async () => {
   const semaphore = new Semaphore(() => 1);
   const release = await semaphore.acquire();
   const granted: string[] = [];

@@ -35,7 +35,7 @@ test('long work yields after a few milliseconds and resumes later', () => {
   assert.ok(Math.max(...heldMs) < 5, `a slice of ${Math.max(...heldMs)} ms`);
 });
 
-test('small work is complete when the call returns', () => {
+test('a short job completes synchronously', () => {
   const slices = new Slices({ clock: new SteppedClock(), defer: () => assert.fail('nothing is left') });
   const seen: number[] = [];
   slices.run(
@@ -106,13 +106,13 @@ function runJobs(count: number, otherMs: number) {
   return { stepsOfJobs: stepsOfJobs.slice(1), turnsMs: turnsMs.slice(1) };
 }
 
-test('any number of jobs share one slice per turn equally', () => {
+test('concurrent jobs share one time slice per turn equally', () => {
   const { stepsOfJobs, turnsMs } = runJobs(50, 0);
   assert.deepEqual(new Set(turnsMs), new Set([turnLimits.sliceMs]));
   assert.equal(new Set(stepsOfJobs).size, 1);
 });
 
-test('jobs keep their share of a busy thread, up to the longest slice', () => {
+test('the time slice grows with the load on the thread, up to a maximum', () => {
   assert.deepEqual(new Set(runJobs(2, 8).turnsMs), new Set([8 * turnLimits.sliceShare]));
   assert.deepEqual(new Set(runJobs(2, 1000).turnsMs), new Set([turnLimits.maxSliceMs]));
 });

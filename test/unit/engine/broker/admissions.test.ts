@@ -13,13 +13,13 @@ function admitted(partitions = [first], codes = [0]): Admissions {
   return admissions;
 }
 
-test('an admitted partition is cached briefly', () => {
+test("a partition's admission to a transaction is cached briefly", () => {
   const admissions = admitted();
   assert.equal(admissions.find(participant, [first], 1000 + limits.admittedMs), 1000);
   assert.equal(admissions.find(participant, [first], 1001 + limits.admittedMs), undefined);
 });
 
-test('a different partition, producer, epoch, ID or topic misses the cache', () => {
+test('a different partition, producer ID, epoch, transactional ID or topic generation misses the cache', () => {
   const admissions = admitted([first, second], [0, 48]);
   for (const other of [{ producerId: 8n }, { epoch: 4 }, { transactionalId: 'others' }]) {
     assert.equal(admissions.find({ ...participant, ...other }, [first], 1001), undefined);
@@ -29,7 +29,7 @@ test('a different partition, producer, epoch, ID or topic misses the cache', () 
   assert.equal(admissions.find(participant, [first], 1001), 1000);
 });
 
-test('a request does not overtake one that is waiting for the coordinator', () => {
+test('the cache is bypassed while an earlier request is waiting for the coordinator', () => {
   const admissions = admitted();
   admissions.asked(participant);
   assert.equal(admissions.find(participant, [first], 1001), undefined);

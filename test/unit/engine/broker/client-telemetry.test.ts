@@ -53,7 +53,7 @@ function broker(match = '') {
   return { clock, pushes, subscriptions, connect };
 }
 
-test('a client pushes once per interval, and learns of a subscription change on its next push', () => {
+test('pushes are limited to one per interval, and a subscription change returns UNKNOWN_SUBSCRIPTION_ID', () => {
   const { clock, pushes, subscriptions, connect } = broker();
   const client = connect();
   assert.deepEqual([client.push(), client.push()], ['NONE', 'THROTTLING_QUOTA_EXCEEDED']);
@@ -66,7 +66,7 @@ test('a client pushes once per interval, and learns of a subscription change on 
   assert.deepEqual([client.push(), pushes.length], ['NONE', 3]);
 });
 
-test('corrupt pushes and pushes that decompress too far are rejected, and all clients share a rate limit', () => {
+test('corrupt and oversized pushes are rejected, and count towards a rate limit that all clients share', () => {
   const { clock, pushes, connect } = broker();
   assert.equal(connect().push(gzipSync(new Uint8Array(10_001)), 1), 'INVALID_RECORD');
   assert.equal(connect().push(Uint8Array.of(1, 2, 3), 4), 'INVALID_RECORD');
@@ -85,7 +85,7 @@ test('a client ID does not match a pattern that times out', () => {
   assert.deepEqual(connect(`${'a'.repeat(3000)}b`).first.requestedMetrics, []);
 });
 
-test('clients beyond the limit share one entry until others go idle', () => {
+test('clients over the limit are counted in one shared entry until other clients go idle', () => {
   const traffic = new TrafficCounts();
   for (let count = 0; count < trafficLimits.clients + 5; count++) traffic.countFetch(requestOf(`c${count}`), []);
   assert.deepEqual([traffic.clients().length, traffic.clients().at(-1)!.requests], [trafficLimits.clients + 1, 5]);

@@ -114,7 +114,7 @@ function decodedRow(api: ApiRow, handle: Handle<object, object, null>, responses
   });
 }
 
-test('overlapping requests start together, while any other request waits for earlier ones and blocks later ones', () => {
+test('Produce requests run concurrently, while other requests on the connection run one at a time', () => {
   const produces = recordingHandler(produce, true);
   const others = recordingHandler(metadata, false);
   const { connection } = setUp(produces.handler, others.handler);
@@ -240,7 +240,7 @@ test('loading a codec blocks later requests on the connection', async () => {
   assert.deepEqual(failed, []);
 });
 
-test('codecs that cannot be loaded, and responses that cannot be written, fail their request', async () => {
+test('a request fails if its codec cannot be loaded or its response cannot be encoded', async () => {
   const failures: unknown[] = [];
   const failing = new Promise<void>((resolve) => {
     const api = { ...metadata, loadRequest: () => Promise.reject(new Error('no file')) };

@@ -5,7 +5,7 @@ import { FetchAffinity } from '#engine/broker/fetch-affinity.ts';
 
 const enough = limits.homeAfterBytes;
 
-test('a connection finds the shard that owns most of what it fetches, once it has fetched enough', () => {
+test('after enough fetched bytes, a connection prefers the shard that served most of them', () => {
   const home = new FetchAffinity(0, 3, 0);
   home.note(2, enough - 1);
   assert.equal(home.elsewhere(1), -1);
@@ -14,7 +14,7 @@ test('a connection finds the shard that owns most of what it fetches, once it ha
   assert.equal(home.elsewhere(1), -1, 'and then counts from scratch');
 });
 
-test('a connection stays if it fetches local records, or about as many local as remote ones', () => {
+test('a connection stays on its shard unless most fetched bytes come from another shard', () => {
   const home = new FetchAffinity(0, 2, 0);
   home.note(0, enough);
   assert.equal(home.elsewhere(1), -1);
@@ -26,7 +26,7 @@ test('a connection stays if it fetches local records, or about as many local as 
   assert.equal(home.elsewhere(1), 1);
 });
 
-test('a connection that has just arrived does not move for a while', () => {
+test('a connection stays on a new shard for a minimum time', () => {
   const home = new FetchAffinity(0, 2, 1000);
   home.note(1, enough);
   assert.equal(home.elsewhere(999), -1);

@@ -43,7 +43,7 @@ test('session IDs are positive and unique, and encode their shard', () => {
   for (const id of ids) assert.ok(id > 0 && id <= 0x7fffffff && id % 3 === 2);
 });
 
-test('a full cache evicts the stalest session, and never a fresh one', () => {
+test('a full cache evicts the least recently used session, but only if it is stale', () => {
   const sessions = cache(2);
   const first = create(sessions, 0);
   const second = create(sessions, 10);

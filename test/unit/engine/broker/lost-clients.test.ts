@@ -32,7 +32,7 @@ async function ask(broker: FakeBroker, message: object, times: number = requests
   return broker.logger.lines.length;
 }
 
-test('a client that keeps asking for metadata and never connects is logged once, with the advertised address', async () => {
+test('a client that only ever requests metadata causes one warning about advertised.listeners', async () => {
   const broker = setUp();
   assert.equal(await ask(broker, ofTopic('here'), requests - 1), 0);
   assert.equal(await ask(broker, ofTopic('here'), 1), 1);
@@ -51,7 +51,7 @@ test('a client that keeps asking for metadata and never connects is logged once,
   assert.equal(await ask(broker, ofTopic('here')), 1, 'also over its next connection');
 });
 
-test('a client that keeps waiting for its group is also detected', async () => {
+test('a client that keeps sending FindCoordinator and never connects is also logged', async () => {
   const broker = setUp();
   broker.addTopic('__consumer_offsets', { isInternal: true });
   for (let count = 0; count < requests; count++) {

@@ -54,7 +54,7 @@ test('IDs are unique across many blocks', () => {
   assert.ok(ids.length > 300);
 });
 
-test('a block smaller than the queue serves the first waiters, and another block is requested', () => {
+test('a block with too few IDs serves the oldest waiting requests, and another block is requested', () => {
   const { asked, taken, take, give } = setUp();
   for (let i = 0; i < 3; i++) take();
   give(10n, 2);
@@ -87,7 +87,7 @@ test('the queue is bounded', () => {
   assert.deepEqual(taken, [errorCode.COORDINATOR_LOAD_IN_PROGRESS]);
 });
 
-test('a discard also drops blocks that were requested before it', () => {
+test('discarding the producer ID block also discards the response to a pending block request', () => {
   const { ids, taken, take, give } = setUp();
   take();
   give(0n, 1000);

@@ -35,7 +35,7 @@ async function world(t: TestContext) {
   return { aws, set, write, signer };
 }
 
-test('each source signs requests, and takes precedence in the order of the SDK for Java', async (t) => {
+test('credential sources have the same precedence as in the AWS SDK for Java', async (t) => {
   const { aws, set, write, signer } = await world(t);
   write('config', '[default]\nregion = eu-north-1\n');
   set({ AWS_CONTAINER_CREDENTIALS_FULL_URI: `${aws.url}/container` });

@@ -33,7 +33,7 @@ test('a missing root is unreachable rather than empty, and is not recreated', as
   );
 });
 
-test('a write in progress is an unfinished upload rather than an object, and fails if it is removed', async (t) => {
+test('a write in progress is listed as an unfinished upload, and fails if the upload is aborted', async (t) => {
   const root = tempDirFor(t);
   const store = new DirectoryStore(root);
   async function* body() {
@@ -69,7 +69,7 @@ test('a long listing is paginated and follows no symlinks', async (t) => {
   assert.deepEqual(await keysIn(new DirectoryStore(root)), keys);
 });
 
-test('a hung call times out, as does a call queued behind it', async () => {
+test('a hung file system call and the call queued behind it both time out', async () => {
   const calls = new FileCalls(1, 10);
   const hang = () => calls.run('Reading', undefined, () => new Promise(() => {}));
   await Promise.all(
@@ -77,7 +77,7 @@ test('a hung call times out, as does a call queued behind it', async () => {
   );
 });
 
-test('callers can stop waiting for a hung file system, which then gets no further calls', async () => {
+test('running and queued calls to a hung file system can be aborted', async () => {
   const calls = new FileCalls(1);
   const hung = Promise.withResolvers<string>();
   const undone = Promise.withResolvers<string>();

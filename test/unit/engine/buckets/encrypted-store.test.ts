@@ -60,7 +60,7 @@ test('any changed bit, truncation or extension is reported as damage', () =>
     { numRuns: 100 },
   ));
 
-test('rejects reordered chunks, renamed objects, wrong keys and plaintext, and never repeats ciphertext', async () => {
+test('reads reject reordered chunks, renamed objects, wrong keys and plaintext', async () => {
   const { bucket, read, replace, stored } = await storeWith(2 * chunkBytes);
   assert.ok(!stored.includes(plain.subarray(0, 16)));
   assert.ok(!(await storeWith(2 * chunkBytes)).stored.includes(stored.subarray(100, 116)));

@@ -159,7 +159,7 @@ test('an old key pair still decrypts, and the error names a missing key pair', a
   await assert.rejects(read(null), /is encrypted, and no key pair is configured/);
 });
 
-test('the heuristic compresses a segment only if its first batch is uncompressed', async () => {
+test('heuristic compression compresses a segment only if its first batch is uncompressed', async () => {
   for (const codec of [0, 3]) {
     const bucket = new MemoryBucket();
     const store = new AivenLayout(bucket, { chunkBytes, compression: 'heuristic' });

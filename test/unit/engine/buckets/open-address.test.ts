@@ -19,7 +19,7 @@ function dropped(address: string, env: Record<string, string>) {
   return { keys, notes: left.notes.join('\n') };
 }
 
-test("an endpoint from the environment overrides the tier's, and gets none of the tier's credentials", () => {
+test('an endpoint from the environment overrides the tiered storage endpoint, and does not get its credentials', () => {
   const { keys, notes } = dropped('s3://tier/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' });
   assert.deepEqual(keys, Object.keys(tier));
   assert.match(notes, /^s3:\/\/tier\/backups is on http:\/\/127.0.0.1:2 \(AWS_ENDPOINT_URL\)/);
@@ -31,14 +31,14 @@ test("the environment's region and credentials take precedence for buckets other
   assert.match(notes, /with AWS_REGION;.*\n.*with AWS_ACCESS_KEY_ID;/);
 });
 
-test("the broker's properties apply to its own bucket, and as a fallback for the environment", () => {
+test("the broker's S3 properties apply unless the environment overrides them for another bucket or endpoint", () => {
   const untouched = { keys: [], notes: '' };
   assert.deepEqual(dropped('s3://tier/backups', { ...account, AWS_ENDPOINT_URL: 'http://127.0.0.1:1/' }), untouched);
   assert.deepEqual(dropped('s3://backups', {}), untouched);
   assert.deepEqual(dropped('/mnt/backups', { AWS_ENDPOINT_URL: 'http://127.0.0.1:2' }), untouched);
 });
 
-test("a bucket in another region does not get a KMS key of the tier's region", () => {
+test('a KMS key from the tiered storage region is not used for a bucket in another region', () => {
   const isKept = (keyId: string) =>
     [...withOverrides('s3://backups', withKmsKey(properties, keyId), account).properties.values()].includes(keyId);
   const keyIds = ['1234abcd', 'arn:aws:kms:eu-west-1:1:key/a', 'arn:aws:kms:us-west-2:1:key/a', 'alias/kafka'];

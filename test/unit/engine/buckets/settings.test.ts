@@ -119,7 +119,7 @@ test('an untrusted server certificate is rejected unless verification is disable
   assert.equal(await read(false), 'bytes');
 });
 
-test("a profile gives the endpoint, region and keys as AWS's tools read them", async () => {
+test('the endpoint, region and keys are read from a profile as the AWS tools read them', async () => {
   const env = { AWS_CONFIG_FILE: join(home, 'aws-config'), AWS_SHARED_CREDENTIALS_FILE: join(home, 'aws-keys') };
   const keys = 'aws_access_key_id = id # mine\nAWS_SECRET_ACCESS_KEY = s';
   writeFileSync(

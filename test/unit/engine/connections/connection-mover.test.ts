@@ -55,7 +55,7 @@ function offsetIn(frame: Uint8Array): number {
   return Number(baseOffset);
 }
 
-test('only the given connections move, regardless of balance, and unknown IDs are ignored', async () => {
+test('a move command moves only the listed connections, ignoring balance and unknown IDs', async () => {
   const { group, connect, counts, move } = setUp();
   const [first, second] = [connect(), connect(), connect(1), connect(1), connect(1)];
   assert.notEqual(servedOf(first!).peer.id, servedOf(second!).peer.id);
@@ -117,7 +117,7 @@ test('a frame that is too large to transfer is served before the move', async ()
   assert.equal(client.respondsTo().length, 2);
 });
 
-test('a delayed fetch completes early, and its session continues on each new shard', async () => {
+test('a move completes a delayed fetch early, and the fetch session continues on the new shard', async () => {
   const { group, connect, counts, move, pass } = setUp();
   const client = connect();
   const message = fetchMessage(topic.name, new Map([[0, 0]]), { maxWaitMs: 60_000 });
@@ -141,7 +141,7 @@ test('a delayed fetch completes early, and its session continues on each new sha
   );
 });
 
-test('a connection that does not drain is resumed, and moves once it has drained', async () => {
+test('a connection that does not drain in time resumes on its shard, and moves once it has drained', async () => {
   const { connect, counts, move, pass } = setUp();
   const client = connect();
   client.holdsWrites = true;
@@ -161,7 +161,7 @@ test('a connection that does not drain is resumed, and moves once it has drained
   assert.deepEqual(counts(), [0, 1]);
 });
 
-test('a pending move is cancelled by its timeout, a command to stay, or a disconnect', async () => {
+test('a pending move is cancelled by a timeout, a move back to the current shard, or a disconnect', async () => {
   const { connect, counts, move, pass } = setUp();
   const [late, recalled, closed] = [connect(), connect(), connect()];
   for (const client of [late, recalled, closed]) {
@@ -230,7 +230,7 @@ test('a move preserves throttling, the idle time and the SASL session lifetime',
   assert.deepEqual([throttled.isDestroyed, idle.isDestroyed], [false, true]);
 });
 
-test('after a commanded move, a connection waits before following its fetched partitions', async () => {
+test('fetch affinity does not move a connection again soon after a commanded move', async () => {
   const { connect, counts, move, pass } = setUp();
   const client = connect();
   move(0, 1);

@@ -71,7 +71,7 @@ test('an idle connection holds no memory, even if its last request was delayed',
   assert.equal(held(), before);
 });
 
-test('a client that stalls within a large request blocks other controller clients only temporarily', async () => {
+test('a client that stalls during a large request blocks other controller clients only temporarily', async () => {
   const { clock, members } = new ChannelCluster([1]);
   const { listener } = members[0]!;
   const connect = (): FakeClient => {

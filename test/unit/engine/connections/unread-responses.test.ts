@@ -39,7 +39,7 @@ function describeTopics(): Uint8Array {
   return requestFrame(apiKey.Metadata, versions.metadata, 1, writer.toBytes());
 }
 
-test('unread responses use bounded memory, records keep flowing, and the offending client is disconnected', async (t) => {
+test('the memory for unread responses is bounded, and clients that do not read are disconnected', async (t) => {
   const bounds: { unreadResponseBytes: number } = limits;
   const { unreadResponseBytes } = bounds;
   t.after(() => {

@@ -82,7 +82,7 @@ test('a file is read once, however many variables refer to it', (t) => {
   assert.equal(reads.mock.callCount(), 1);
 });
 
-test('a node and the commands resolve the same values, including overrides', (t) => {
+test('the node and the CLI commands resolve variables identically, including in overrides', (t) => {
   const { home, settings } = setUp(t);
   const file = join(home, 'server.properties');
   const rack = `\${file:${home}/open/a.properties:word}`;

@@ -96,7 +96,7 @@ test('error codes are found at any depth of a response', () => {
   assert.deepEqual([-1, 0, 1, 3, 5].map(count), [1, 2, 0, 2, 1]);
 });
 
-test('topics get cells until they run out, and the totals include every topic', () => {
+test('totals include every topic, even when the per-topic cells are exhausted', () => {
   const live = new Set(['1/1', '2/1']);
   const buffer = Metrics.allocate(2);
   const metrics = new Metrics(buffer, (row, generation) => live.has(`${row}/${generation}`));
@@ -148,7 +148,7 @@ test("a restarted thread keeps its predecessor's counters and resets its gauges"
   assert.ok(!second.cells.includes(12), 'what the dead one held');
 });
 
-test('a key holds row and generation, and is never 0', () => {
+test('a topic key encodes the row and generation, and is never 0', () => {
   for (const [row, generation] of [
     [0, 0],
     [1, 0x1fffff],

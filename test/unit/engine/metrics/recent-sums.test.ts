@@ -16,7 +16,7 @@ test('the recent window covers the last five minutes', () => {
   assert.deepEqual([...recent.since(8, new Float64Array([5]))], [5], 'what began since is all of it');
 });
 
-test('commit latency runs from an append until the high watermark covers it, and is dropped on resignation', () => {
+test('commit latency is measured from append to commit, and pending samples are dropped on resignation', () => {
   let nowMs = 0;
   const taken: number[] = [];
   const times = new CommitTimes(

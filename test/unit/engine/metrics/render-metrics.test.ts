@@ -52,7 +52,7 @@ function createTopic(fixture: MetricsFixture, name: string, isr: readonly number
 function load(fixture: MetricsFixture): void {
   const { threads, writer, source } = fixture;
   const row = createTopic(fixture, 'a.topic', [1], 2);
-  // The requirement never exceeds the number of replicas.
+  // The effective min.insync.replicas never exceeds the number of replicas.
   createTopic(fixture, 'other', [1, 2], 3);
   const generation = writer.topics.generationOf(row);
   for (const thread of threads) {
@@ -203,7 +203,7 @@ test("a deleted topic's counters are removed, and reused cells start at zero", (
   assert.equal(later.value(metric, { topic: 'again' }), 5);
 });
 
-test('the partitions with the highest lag have samples, and all count in sums', () => {
+test('only the partitions with the highest lag get their own samples, but sums include all partitions', () => {
   const { source } = metricsSource({ sharedMs: 4900 });
   const groups = [groupLag('a "b"', false, [1, 90], [50, 2], [null, null], [7, null]), groupLag('empty', false)];
   const page = render({ ...source, lag: () => ({ groups, leftOut: 3 }) });

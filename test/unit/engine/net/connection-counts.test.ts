@@ -38,7 +38,7 @@ test('connections never exceed the available descriptors', () => {
   assert.equal(two.enter('10.0.0.2'), 'served');
 });
 
-test('clients leave some descriptors to brokers, which may exceed max.connections', () => {
+test('some file descriptors are reserved for broker connections, which may exceed max.connections', () => {
   const [one, two] = setUp(2, 100, 5, 2);
   for (const client of [1, 2]) assert.equal(one.enter(`10.0.0.${client}`), 'served');
   assert.equal(one.enter('10.0.0.3'), 'max.connections');
@@ -114,7 +114,7 @@ test('thousands of addresses have independent limits', () => {
   assert.equal(two.enter(addresses[0]!), 'served');
 });
 
-test("a dead shard's connections are subtracted, and an address has one count in any notation", () => {
+test("a dead shard's connections are subtracted from per-IP counts, which ignore the address notation", () => {
   const [one, two, buffer] = setUp(100, 2);
   assert.equal(one.enter('10.0.0.1'), 'served');
   assert.equal(two.enter('::ffff:10.0.0.1'), 'served');
@@ -127,7 +127,7 @@ test("a dead shard's connections are subtracted, and an address has one count in
   assert.equal(two.total, 0);
 });
 
-test('a shard with more connections than another is over its share, and handed-over connections count for the receiver', () => {
+test('a connection handover moves the count to the receiving shard, and corrects the imbalance', () => {
   const [one, two, buffer] = setUp(10, 10);
   assert.ok(!one.isOverShare(2));
   assert.equal(one.enter('10.0.0.1'), 'served');

@@ -21,7 +21,7 @@ test('the rate is shared by all shards, and recently unused capacity is availabl
   assert.deepEqual([take(two), take(one), take(two), take(one)], [0, 0, 0, 100], 'no more is saved than said');
 });
 
-test('a flood does not use up the capacity of later connections', () => {
+test('a connection flood does not use up the rate for later connections', () => {
   const { clock, one, two } = setUp();
   const waits = Array.from({ length: 1000 }, () => one.take(10, 0));
   assert.equal(waits.filter((ms) => ms >= 0).length, limits.connectionWaitMs / 100 + 1);

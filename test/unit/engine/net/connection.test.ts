@@ -251,7 +251,7 @@ test('responses are sent in request order', async () => {
   assert.deepEqual([...Buffer.concat(fixture.transport.written)], [0, 1, 2, 3]);
 });
 
-test('a response without parts keeps its position in the order and sends no bytes', async () => {
+test('an empty response keeps its position in the response order and sends no bytes', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 2; i++) fixture.transport.deliver(requestFrame(i, 8));
   fixture.started[1]!.respond([Buffer.of(1)]);
@@ -280,7 +280,7 @@ test('no further requests start while the peer does not read its responses', asy
   );
 });
 
-test('a connection that closes with requests in flight releases its own memory, and none that others hold', async () => {
+test('a closed connection releases its memory, but in-flight requests keep theirs until they end', async () => {
   const fixture = new ConnectionFixture();
   for (let i = 0; i < 3; i++) fixture.transport.deliver(requestFrame(i, 50_000));
   fixture.transport.deliver(requestFrame(9, 50_000).subarray(0, 20_000));

@@ -91,7 +91,7 @@ test('a complete frame that is waiting gets no more buffer space', () => {
   assert.equal(buffer.planReceive(frame.length, true), false);
 });
 
-test('heap blocks are charged once and freed with the last reference, and received bytes are kept even over budget', () => {
+test('heap blocks count against the budget until their last reference is released', () => {
   const { fixture, memory } = setUp(1024);
   const block = IngressBlock.onHeap(memory, 10_000, 10_000, undefined, false)!;
   assert.equal(fixture.heapKib, 10);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { likelyClient, likelySender } from '#engine/net/likely-sender.ts';
 
-test('the first bytes of other protocols are distinguished from the size of a request', () => {
+test('TLS, HTTP and PROXY protocol clients are recognized from the size prefix', () => {
   const sizeOf = (bytes: string | Buffer): number => Buffer.from(bytes).readInt32BE();
   assert.match(likelySender(sizeOf(Buffer.from('1603010200', 'hex')))!, /TLS/);
   for (const line of ['GET / HTTP/1.1', 'POST / HTTP/1.1', 'OPTIONS *', 'PRI * HTTP/2.0']) {

@@ -53,7 +53,7 @@ test('unknown tagged fields cannot go into a version without tags', () => {
   assertFails('field-not-in-version', () => encodeFetchRequest(new Writer(), { unknownTaggedFields }, 11));
 });
 
-test('a null needs a version that allows it', () => {
+test('null can be encoded only in versions where the field is nullable', () => {
   assert.equal(
     hexOf((w) => encodeMetadataRequest(w, { topics: null }, 1)),
     'ffffffff',

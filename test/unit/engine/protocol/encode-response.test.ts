@@ -18,7 +18,7 @@ function roundTrip(name: string, errorMessage: string): { name: string; errorMes
   return topic!;
 }
 
-test('a response is written as it is, unless an error message is too long for the wire', () => {
+test('an error message is shortened only if it is too long to encode', () => {
   assert.equal(roundTrip('a', 'b'.repeat(32_767)).errorMessage, 'b'.repeat(32_767));
   const { name, errorMessage } = roundTrip('n'.repeat(2000), 'b'.repeat(32_768));
   assert.equal(name, 'n'.repeat(2000));

@@ -25,7 +25,7 @@ function feed(frames: FrameAssembler, stream: Uint8Array, random: SeededRandom):
   return inFrames;
 }
 
-test('a stream is split into frames, wherever its bytes land', () => {
+test('a stream is split into the same frames for any read boundaries', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new SeededRandom(seed);
     const sent: Buffer[] = [];
@@ -65,7 +65,7 @@ test('one buffer is reused for frames that fit, and larger frames get their own'
   assert.equal(new Set(seen.slice(3)).size, 2);
 });
 
-test('unexpected bytes do not touch the previous frame', () => {
+test('an unsolicited frame does not overwrite the previous frame', () => {
   let seen: Uint8Array | undefined;
   let expected = 1;
   const taken = (bytes: Uint8Array): void => {
@@ -92,7 +92,7 @@ test("a frame's declared size allocates no memory", () => {
   }
 });
 
-test('replica fetch responses of up to the default limit share a few buffers, which are released when traffic drops', () => {
+test('large replica fetch responses reuse a few buffers, which are released when traffic drops', () => {
   const buffers: ArrayBufferLike[] = [];
   const frames = new FrameAssembler(2 ** 27, ({ buffer }) => void buffers.push(buffer), {
     keptBytes: rpcLimits.keptResponseBytes,

@@ -232,7 +232,7 @@ test('unknown tagged fields are written in tag order', () => {
   assert.equal(writer.unknownTagsBelow([field(1), field(4)], 0, 0, 3), 1);
 });
 
-test('a writer that starts over writes in the memory it is given', () => {
+test('a writer that is reset writes into the supplied buffer', () => {
   const memory = new Uint8Array(new SharedArrayBuffer(64));
   const writer = new Writer();
   writer.int32(5);

@@ -57,7 +57,7 @@ test('a header is flexible if its message is, except in the ApiVersions response
   assert.deepEqual([handshake.requestHeaderVersion(1), handshake.responseHeaderVersion(1)], [1, 0]);
 });
 
-test('every row loads its codecs, which have its versions', async () => {
+test('every API in the table loads codecs with matching version ranges', async () => {
   for (const row of apiTable) {
     for (const codec of [await row.loadRequest(), await row.loadResponse()]) {
       assert.equal(codec.lowestVersion, row.schemaMinVersion, row.name);

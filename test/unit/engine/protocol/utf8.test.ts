@@ -49,7 +49,7 @@ test('a lone surrogate is written as a question mark', () => {
   assert.deepEqual([...encode('\udc00\ud800')], [63, 63]);
 });
 
-test('a repeated text is decoded like any other, whatever was decoded before', () => {
+test('interned decoding matches plain decoding, regardless of earlier inputs', () => {
   const texts = fc.array(fc.uint8Array({ maxLength: 3 }), { minLength: 100 });
   fc.assert(
     fc.property(texts, (all) => {

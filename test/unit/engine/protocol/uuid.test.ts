@@ -55,7 +55,7 @@ test('random uuids are of version 4, differ, and do not begin with a dash', () =
   assert.equal(seen.size, 500);
 });
 
-test('a hundred directory ids are reserved', () => {
+test('the first 100 directory IDs are reserved', () => {
   const id = (last: number) => Buffer.from([...new Array(15).fill(0), last]).toString('base64url');
   assert.equal(isReservedDirectoryId(id(99)), true);
   assert.equal(isReservedDirectoryId(id(100)), false);

@@ -19,14 +19,14 @@ function arena(slabs = 8, reservedSlabs: readonly number[] = [1, 1, 1, 2]): Aren
   });
 }
 
-test('a chunk is at least as large as asked for, in sizes of powers of four', () => {
+test('chunk sizes are rounded up to a power of four', () => {
   const made = arena(9);
   const sizes = [0, 1, 1024, 1025, 4096, 4097, 16_385, 65_536].map((bytes) => made.sizeOf(made.alloc(bytes, ingress)));
   assert.deepEqual(sizes, [1024, 1024, 1024, 4096, 4096, 16_384, 65_536, 65_536]);
   assert.equal(made.alloc(65_537, ingress), -1);
 });
 
-test('the last release by any holder frees a chunk, and the most recently used chunk is reused first', () => {
+test('a chunk is freed when its last reference is released, and is the first to be reused', () => {
   const made = arena();
   const before = made.stats();
   const ref = made.alloc(5000, ingress);
@@ -72,7 +72,7 @@ test('a freed chunk is poisoned, and its ref becomes invalid', () => {
   assert.throws(() => made.release(ref, 0), /was freed/, 'an old ref does not free the new tenant');
 });
 
-test('generations wrap without a negative ref', () => {
+test('refs stay non-negative when the generation wraps around', () => {
   const made = arena();
   for (let i = 0; i < 5000; i++) {
     const ref = made.alloc(1, ingress);

@@ -27,7 +27,7 @@ test('a token can be released only once, because a reused slot has a new generat
   assert.equal(credits.isCurrent(1000), false);
 });
 
-test('generations wrap without a negative token', () => {
+test('tokens stay non-negative when the generation wraps around', () => {
   const credits = new CreditWindow(1);
   const seen = new Set<number>();
   for (let i = 0; i < 40_000; i++) {

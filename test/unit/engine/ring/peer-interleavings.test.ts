@@ -100,13 +100,13 @@ test('credits: a completion always fits in the ring, in any interleaving', (cont
   assertAllHold(context, result, 1000);
 });
 
-test('credits: the explorer finds a credit that is used again before its completion came', () => {
+test('credits: the explorer finds a credit that is reused before its completion arrives', () => {
   const module = load([{ from: 'if (this.outstanding === this.capacity) return -1;', to: '' }]);
   const result = explore(() => bothFull(module), { maxSteps: 40 });
   assert.match(String(result.failure?.error.message), /full in spite of its credits/);
 });
 
-test('credits: the explorer finds slots that a consumer keeps longer than the limits allow for', () => {
+test('credits: the explorer finds a consumer that holds more unreleased slots than the limit', () => {
   const module = load([
     { from: 'return Math.max(1, slots >> 3);', to: 'return Math.max(4, slots >> 3);' },
     { from: 'assertRingLimits({ slots, credits, controlSlots, unreleasedSlots: releaseEvery(slots) });', to: '' },

@@ -8,7 +8,7 @@ function threads(count: number): ReadyRings[] {
   return Array.from({ length: count }, (_, thread) => new ReadyRings(doorbells, thread));
 }
 
-test('a thread checks all rings once, and then only those that were announced to it', () => {
+test('a thread polls all rings once, and afterwards only the rings marked as ready', () => {
   const [first, second, , fourth] = threads(4);
   assert.equal(first.take(), -1);
   assert.equal(first.hasAny, false);
@@ -20,7 +20,7 @@ test('a thread checks all rings once, and then only those that were announced to
   assert.equal(first.take(), 0);
 });
 
-test('a ring that was not read to its end is read again, and threads 32 apart share a bit', () => {
+test('a partly read ring stays ready, and threads whose IDs differ by 32 share a ready bit', () => {
   const all = threads(64);
   all[0].take();
   all[0].keep(2);

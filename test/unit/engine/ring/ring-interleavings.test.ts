@@ -100,25 +100,25 @@ test('ring: no interleaving loses, duplicates, reorders or tears a descriptor', 
 });
 
 const ringMutations: Record<string, Mutations> = {
-  'a slot more than there is': [
+  'an off-by-one error in the capacity check': [
     {
       from: 'if (((this.tail - this.seenHead) | 0) >= this.slots) return -1;',
       to: 'if (((this.tail - this.seenHead) | 0) > this.slots) return -1;',
     },
   ],
-  'slots given back before they are read': [
+  'a slot that is released before it is read': [
     {
       from: 'Atomics.store(this.words, ringWord.head, this.head);',
       to: 'Atomics.store(this.words, ringWord.head, (this.head + 1) | 0);',
     },
   ],
-  'published before it is written': [
+  'a descriptor that is published before it is written': [
     {
       from: 'this.tail = (this.tail + 1) | 0;\n    return position;',
       to: 'this.tail = (this.tail + 1) | 0;\n    Atomics.store(this.words, ringWord.tail, this.tail);\n    return position;',
     },
   ],
-  'comparison that does not bear the wrap': [
+  'an index comparison that fails on wraparound': [
     { from: 'const used = (tail - this.head) | 0;', to: 'const used = tail > this.head ? tail - this.head : 0;' },
   ],
 };
@@ -209,14 +209,14 @@ test('doorbell: the explorer finds a turn that sets the flag after the last chec
 });
 
 const wakeMutations: Record<string, Mutations> = {
-  'a wait that is never waited for again': [{ from: 'this.waiting = false;\n      onRing', to: 'onRing' }],
+  'a wait that is not re-armed after a wake-up': [{ from: 'this.waiting = false;\n      onRing', to: 'onRing' }],
   'a wait that does not check whether the bell rang': [
     {
       from: 'Atomics.waitAsync(this.words, this.position, doorbellState.asleep)',
       to: 'Atomics.waitAsync(this.words, this.position, Atomics.load(this.words, this.position))',
     },
   ],
-  'a bell that is looked at without being rung': [{ from: 'Atomics.notify(words, position, 1);', to: '' }],
+  'a missing Atomics.notify call': [{ from: 'Atomics.notify(words, position, 1);', to: '' }],
 };
 
 for (const [name, mutations] of Object.entries(wakeMutations)) {

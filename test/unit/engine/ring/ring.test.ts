@@ -21,7 +21,7 @@ test('descriptors become visible exactly when they are published', () => {
   assert.equal(consumer.peek(), -1);
 });
 
-test('a full ring returns -1, and takes more once slots were released', () => {
+test('reserve returns -1 on a full ring, and succeeds again once a slot is released', () => {
   const { producer, consumer } = pair(8);
   for (let i = 0; i < 8; i++) assert.ok(producer.reserve() >= 0);
   assert.equal(producer.reserve(), -1);
@@ -35,7 +35,7 @@ test('a full ring returns -1, and takes more once slots were released', () => {
   assert.equal(producer.reserve(), -1);
 });
 
-test('a consumer keeps fewer slots than the limits allow for, and none of a drained ring', () => {
+test('a consumer holds a bounded number of unreleased slots, and none once the ring is drained', () => {
   const slots = 64;
   const { producer, consumer } = pair(slots);
   for (let i = 0; i < slots; i++) producer.reserve();

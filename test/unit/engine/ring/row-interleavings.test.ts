@@ -119,11 +119,11 @@ const mutations: Record<string, Mutations> = {
   'a reader of a row that does not check the sequence again': [
     { from: `${secondLook} return true`, to: 'return true' },
   ],
-  'a writer that does not say that it is at work': [
+  'a writer that does not mark the row as being written': [
     { from: 'Atomics.store(words, position, (sequence + 1) | 1);', to: 'this.odd = sequence;' },
     { from: "assert((sequence & 1) === 1, 'table: end without begin');", to: '' },
   ],
-  'a writer that is done before it has written': [
+  'a writer that marks the row as complete before writing it': [
     {
       from: 'Atomics.store(words, position, (sequence + 1) | 1);',
       to: 'Atomics.store(words, position, (sequence + 2) | 0);',

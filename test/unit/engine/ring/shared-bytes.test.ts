@@ -15,7 +15,7 @@ function pair(segmentBytes = 1024) {
   return { writer, reader, sync };
 }
 
-test('bytes, names and lists are read as they were added', () => {
+test('bytes, names and lists round-trip', () => {
   const { writer, reader, sync } = pair();
   const bytes = writer.add(Uint8Array.of(1, 2, 3));
   const name = writer.addAscii('orders');
@@ -49,7 +49,7 @@ test('an entry is limited to one segment, and a reader can detect a missing segm
   assert.deepEqual([...reader.view(next)], [1]);
 });
 
-test('dropped bytes stay until the image that dropped them is acknowledged', () => {
+test('dropped bytes are not reused until the image that dropped them is acknowledged', () => {
   const { writer } = pair();
   const first = writer.addAscii('first');
   writer.drop(first, 10);

@@ -12,7 +12,7 @@ function table(rowsPerSegment = 4): SharedTable {
   return made;
 }
 
-test('an int64 within 2^53 is read as it was written, by one column or with its row', () => {
+test('safe integers round-trip through an int64 column, in both column and row reads', () => {
   const made = table();
   const into = new Int32Array(4);
   const edges = [0, 1, -1, 2 ** 31, -(2 ** 31), 2 ** 32 - 1, 2 ** 32, -(2 ** 32) - 1, Number.MAX_SAFE_INTEGER];
@@ -47,7 +47,7 @@ test('a row is unreadable during a write, and a new writer can take over from on
   assert.throws(() => made.end(1), /end without begin/);
 });
 
-test('the sequence wraps', () => {
+test('a row stays readable when its sequence number wraps around', () => {
   const made = table();
   made.wordsOf(0)[0] = -2;
   made.begin(0);
@@ -60,7 +60,7 @@ test('the sequence wraps', () => {
   assert.ok(made.read(0, new Int32Array(4)));
 });
 
-test('segments are handed over in order, and rows beyond them do not exist', () => {
+test('a reader must add segments in order, and cannot read rows beyond its last segment', () => {
   const writer = table();
   const reader = new SharedTable(writer.describe());
   const second = writer.grow();

@@ -196,7 +196,7 @@ describe('RpcClient', () => {
     assert.deepEqual(responses, [['a', '']]);
   });
 
-  it('holds no more requests than its limit', () => {
+  it('rejects requests over the pending request limit', () => {
     const { clock, responses, send } = fixture();
     for (let n = 0; n < rpcLimits.pendingRequests; n++) send(`${n}`);
     send('one too many');
@@ -205,7 +205,7 @@ describe('RpcClient', () => {
     assert.deepEqual(responses, [['one too many', null]]);
   });
 
-  it('completes requests in flight, and later ones, with null when it is closed', () => {
+  it('completes in-flight and later requests with null once it is closed', () => {
     const { clock, transports, client, responses, send } = fixture();
     send('a');
     transports[0]!.connected();

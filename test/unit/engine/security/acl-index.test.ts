@@ -51,7 +51,7 @@ function naive(
   return verdict;
 }
 
-test(`CVE-2024-27309: after additions and removals, the index authorizes like a plain list of ACLs (seed ${seed})`, () => {
+test(`CVE-2024-27309: the index matches a plain ACL list under additions and removals (seed ${seed})`, () => {
   const random = new SeededRandom(seed);
   const index = new AclIndex();
   const list = new Map<string, StandardAcl>();

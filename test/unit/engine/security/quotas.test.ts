@@ -90,7 +90,7 @@ test('an IP quota applies to any notation of the address, and to host names', ()
   assert.equal(table.limitOfAddress('10.0.0.2'), null);
 });
 
-test('a quota is shared by all threads, and unused time accumulates up to a limit', () => {
+test('a quota is shared by all threads, and unused quota accumulates up to a limit', () => {
   let nowMs = 1_000_000;
   const buffer = QuotaCells.allocate();
   const one = new QuotaCells(buffer, () => nowMs, 10_000);
@@ -106,7 +106,7 @@ test('a quota is shared by all threads, and unused time accumulates up to a limi
   assert.equal(one.use('ann', 11_000, 1000), 1000);
 });
 
-test('clients beyond the number of cells are still limited', () => {
+test('clients are still throttled when there are more clients than quota cells', () => {
   const cells = new QuotaCells(QuotaCells.allocate(), () => 1_000_000, 1000);
   for (let i = 0; i < 40_000; i++) cells.use(`client ${i}`, 10_000, 1000);
   assert.ok(cells.use('one more', 10_000, 1000) >= 9000);

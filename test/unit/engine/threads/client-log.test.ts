@@ -39,7 +39,7 @@ test('a client with thousands of distinct failures gets a few lines, without sup
   assert.equal(written().length, 4, 'and thousands of clients have 20 lines together');
 });
 
-test('lines without a client are limited per message and level, and all are logged at debug level', () => {
+test('lines without a client are rate-limited by message and level, and the excess is logged at debug level', () => {
   const { logger, one, written } = setUp();
   for (let n = 0; n < 50; n++) {
     one.info({ group: `g${n}`, reason: 'a member joins' }, 'rebalancing a group');

@@ -28,7 +28,7 @@ function setUp() {
   };
 }
 
-test('an unresponsive shard is logged once as late with its activity, then as stuck, and then as resumed', () => {
+test('an unresponsive shard is logged as stalled, then as stuck, and finally as resumed', () => {
   const { watch, pulses, pass, said } = setUp();
   watch.begin(0);
   watch.begin(1);
@@ -52,7 +52,7 @@ test('an unresponsive shard is logged once as late with its activity, then as st
   );
 });
 
-test('a dead or starting shard is not late, and a pause of the coordinator does not count against any shard', () => {
+test('a dead or starting shard is not reported as stalled, nor is any shard after a coordinator pause', () => {
   const { clock, watch, pass, said } = setUp();
   watch.begin(0);
   watch.begin(1);

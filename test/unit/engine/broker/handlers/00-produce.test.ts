@@ -45,7 +45,7 @@ test('every version returns the base offset', async () => {
   }
 });
 
-test('each batch becomes an entry of one call, with its shard and its position', async () => {
+test('all batches of a request are routed in one call, each with its shard and byte range', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.addTopic('a', { partitions: 4 });
   await produce(broker, 9, [{ name: 'a', indexes: [3, 0, 1] }]);
@@ -61,7 +61,7 @@ test('each batch becomes an entry of one call, with its shard and its position',
   });
 });
 
-test('unknown partitions and those led elsewhere get errors, and the others are appended', async () => {
+test('unknown and non-leader partitions return errors without affecting the other partitions', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('elsewhere', { state: { leader: 2 } });
@@ -81,7 +81,7 @@ test('unknown partitions and those led elsewhere get errors, and the others are 
   assert.deepEqual(byId, [[unknownId, 0, errorCode.UNKNOWN_TOPIC_ID, -1n]]);
 });
 
-test('a partition without a leader whose replica here is offline returns KAFKA_STORAGE_ERROR', async () => {
+test('a leaderless partition returns KAFKA_STORAGE_ERROR if the local replica is offline', async () => {
   const broker = new FakeBroker();
   broker.addTopic('lost', { state: { leader: -1 } });
   broker.offlineRows.add(broker.rowOf('lost', 0));
@@ -126,7 +126,7 @@ test('with acks=0 there is no response, and a failure closes the connection', as
   await assert.rejects(produce(broker, 9, [{ name: 'nope', indexes: [0] }], 0), Aborted);
 });
 
-test('the response for a batch that the log refuses has the log start offset', async () => {
+test('the response for a batch with invalid records includes the log start offset', async () => {
   const broker = new FakeBroker();
   broker.holdsCalls = true;
   broker.addTopic('a', { partitions: 2 });

@@ -60,7 +60,7 @@ test('a duplicate partition is fetched once, using its last entry', async () => 
   );
 });
 
-test('a fetch of non-local partitions completes immediately', async () => {
+test('a fetch returns errors immediately if no requested partition is available locally', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('elsewhere', { state: { leader: 2, replicas: [2], isr: [2] } });
@@ -98,7 +98,7 @@ test('a follower reports a leader epoch mismatch on a leader-only fetch', async 
   assert.equal(await code(8), errorCode.UNKNOWN_LEADER_EPOCH);
 });
 
-test('replica fetches need the leader, while a consumer that supports follower fetching may use any replica', async () => {
+test('replica fetches require the leader, but newer consumers may fetch from followers', async () => {
   const broker = new FakeBroker();
   broker.addTopic('led');
   broker.addTopic('followed', { state: { leader: 2, replicas: [2, 1], isr: [2, 1] } });
@@ -116,7 +116,7 @@ test('replica fetches need the leader, while a consumer that supports follower f
   assert.deepEqual(await codes(10, { replicaId: -3 }), [0, NOT_LEADER_OR_FOLLOWER]);
 });
 
-test('a tool that compares replicas reads any of them, up to its log end', async () => {
+test('a debugging consumer (replica ID -2) can read from a follower up to the log end offset', async () => {
   const broker = new FakeBroker();
   broker.addTopic('followed', { state: { leader: 2, replicas: [2, 1], isr: [2, 1] } });
   for (const [version, replicaId] of [
@@ -152,7 +152,7 @@ test('an unknown isolation level fails the request', async () => {
   assert.deepEqual([odd.code, odd.found], [errorCode.UNKNOWN_SERVER_ERROR, []]);
 });
 
-test('sessions: created by epoch 0, continued incrementally, identified in responses', async () => {
+test('sessions: epoch 0 creates a session, and incremental fetches must use the next epoch', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a', { partitions: 2 });
   const first = await fetch(broker, 12, [{ topic: 'a', partitions: [0, 1] }], { sessionEpoch: 0 });
@@ -187,7 +187,7 @@ test('sessions: a session with no partitions left is closed', async () => {
   assert.equal(after.code, errorCode.FETCH_SESSION_ID_NOT_FOUND);
 });
 
-test('sessions: one that exceeds the memory limit is closed, and its client gets a full response', async () => {
+test('sessions: a session over the memory limit is closed, and the client gets a full response', async () => {
   const broker = new FakeBroker();
   const many = Array.from({ length: 300 }, (_, partition) => partition);
   broker.addTopic('a', { partitions: many.length });
@@ -250,7 +250,7 @@ test('the connection is closed if the log is truncated while its records are bei
   assert.match(exchange.abortReason!, /was truncated/);
 });
 
-test('only an authorized follower gets the priority of replication', async (t) => {
+test('only fetches from authorized followers are prioritized as replication traffic', async (t) => {
   const { mock } = t.mock.method(FakeExchange.prototype, 'prioritize');
   for (const [replicaId, isAllowed, calls] of [
     [5, false, 0],

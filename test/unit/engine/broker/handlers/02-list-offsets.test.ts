@@ -47,7 +47,7 @@ test('every version is supported, with epochs from version 4', async () => {
   }
 });
 
-test('each owner is asked once, for all its partitions', async () => {
+test('each owning shard gets one request for all its partitions', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.addTopic('a', { partitions: 7 });
   broker.addTopic('b', { partitions: 2 });
@@ -149,7 +149,7 @@ test('a follower reports a leader epoch mismatch in preference to NOT_LEADER_OR_
   }
 });
 
-test('isolation, timestamp and epoch reach the owner', async () => {
+test('the isolation level, timestamp and leader epoch are passed to the owning shard', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   await listOffsets(broker, 11, { a: [{ partitionIndex: 0, timestamp: 1234n, currentLeaderEpoch: 5 }] }, 1);
@@ -161,7 +161,7 @@ test('isolation, timestamp and epoch reach the owner', async () => {
   assert.equal(item.topicGeneration, broker.metadata.topics.generationOf(broker.metadata.topics.findByNameString('a')));
 });
 
-test('the partitions of an owner that died fail, and the others succeed', async () => {
+test('a dead shard fails only its own partitions', async () => {
   const broker = new FakeBroker({
     respond: (owner, request) =>
       owner === 0 ? undefined : request.items.map(() => ({ errorCode: 0, offset: 9, timestampMs: -1, leaderEpoch: 0 })),

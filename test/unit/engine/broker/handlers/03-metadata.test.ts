@@ -204,7 +204,7 @@ test("the controller in a response is any live broker that has the client's list
   assert.equal((await metadata(alone, 12, [])).controllerId, -1);
 });
 
-test('a replica is offline if its broker is fenced, unregistered or unreachable, or its directory has failed', async () => {
+test('a replica is offline if its broker is unavailable or its log directory has failed', async () => {
   const [good, failed] = ['moKf96qFXlheT5A2kpuclQ', '7QcLxkTZSFyaXNMz7lZTKg'];
   const unassigned = 'AAAAAAAAAAAAAAAAAAAAAQ';
   const lost = 'AAAAAAAAAAAAAAAAAAAAAg';

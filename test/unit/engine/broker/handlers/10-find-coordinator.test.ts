@@ -49,7 +49,7 @@ test('the first coordinator lookup creates the offsets topic as configured, and 
   ]);
 });
 
-test('a topic that cannot be created is logged, and there is no coordinator', async () => {
+test('a failure to create the offsets topic is logged and returns COORDINATOR_NOT_AVAILABLE', async () => {
   const broker = new FakeBroker();
   broker.onCreateInternal = () => errorCode.INVALID_REPLICATION_FACTOR;
   for (let version = 0; version <= 3; version++) {
@@ -63,11 +63,11 @@ test('a topic that cannot be created is logged, and there is no coordinator', as
   );
 });
 
-test('a node without a properties file has enough replicas for its offsets topic', () => {
+test('the built-in configuration sets offsets.topic.replication.factor to 1', () => {
   assert.equal(builtInProperties().get('offsets.topic.replication.factor'), '1');
 });
 
-test('the coordinator is the leader of the partition, if it can be reached', async () => {
+test('no coordinator is available if the leader of the offsets partition is unreachable', async () => {
   const fenced = brokerView(2, { fenced: true });
   const elsewhere = { listener: 'OTHER', host: 'h', port: 1, securityProtocol: 0 };
   const brokers = [brokerView(1), fenced, brokerView(3, { endpoints: [elsewhere] })];
@@ -80,7 +80,7 @@ test('the coordinator is the leader of the partition, if it can be reached', asy
   }
 });
 
-test("the share coordinator is the leader of the state partition, whose replication factor is capped by the offsets topic's", async () => {
+test("the share state topic's default replication factor is capped by that of the offsets topic", async () => {
   const key = 'a:b:AAAAAAAAAAAAAAAAAAAAAg:3';
   for (const [properties, replicas, inSync] of [
     [{ 'offsets.topic.replication.factor': '1' }, 1, '1'],

@@ -39,7 +39,7 @@ test('the response waits for the group without retaining the request buffer', as
   assert.equal(broker.peer.onClose, undefined);
 });
 
-test('every version can encode a missing protocol', async () => {
+test('every version can encode an error response with a null protocol name', async () => {
   for (let version = 0; version <= 9; version++) {
     const broker = waitingBroker();
     const exchange = await broker.send(apiKey.JoinGroup, version, joining);

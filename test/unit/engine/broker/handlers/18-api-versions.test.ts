@@ -61,7 +61,7 @@ test('client software names are validated and stored', async () => {
   }
 });
 
-test('a version that is too new gets a version 0 response, with the range', async () => {
+test('an unsupported version gets a version 0 response with the supported version range', async () => {
   const broker = new FakeBroker();
   const exchange = new FakeExchange(new Uint8Array(0));
   const api = apiRow(apiKey.ApiVersions)!;

@@ -42,7 +42,7 @@ test('every version returns the new log start offset', async () => {
   }
 });
 
-test('partitions that are unknown, internal or led elsewhere are rejected without asking their owner', async () => {
+test('unknown, internal and non-leader partitions are rejected without a request to the owning shard', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.addTopic('__consumer_offsets', { isInternal: true });
@@ -78,7 +78,7 @@ test('the last offset wins for a duplicate partition', async () => {
   );
 });
 
-test('the outcome is unknown if the owning shard dies', async () => {
+test('a partition returns REQUEST_TIMED_OUT if its owning shard dies', async () => {
   const broker = new FakeBroker({ respond: () => undefined });
   broker.addTopic('a');
   assert.deepEqual(await deleteRecords(broker, 2, [['a', [[0, 5n]]]]), [['a-0', errorCode.REQUEST_TIMED_OUT, -1n]]);

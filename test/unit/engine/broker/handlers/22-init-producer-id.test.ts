@@ -20,7 +20,7 @@ test('every version allocates consecutive IDs with epoch 0', async () => {
   }
 });
 
-test('a supplied producer ID and epoch are replaced', async () => {
+test('an idempotent producer gets a new ID and epoch 0, even if it supplies its current ones', async () => {
   const broker = new FakeBroker();
   assert.deepEqual(await init(broker, 5, { producerId: 77n, producerEpoch: 32767 }), [0, 0n, 0]);
 });

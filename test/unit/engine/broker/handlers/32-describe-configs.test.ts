@@ -94,7 +94,7 @@ test('num.io.threads has the configured value, however many shards run, and can 
   );
 });
 
-test('a broker describes itself by its id, and the cluster defaults by the empty name, but no other broker', async () => {
+test('a broker describes only its own configs and the cluster-wide defaults', async () => {
   const broker = new FakeBroker();
   const names = ['1', '01', '+1', '', '2', 'x', '-1', ' 1', '99999999999'];
   const results = await describe(
@@ -130,7 +130,7 @@ test('secrets are never shown', async () => {
   assert.ok(!JSON.stringify(found).includes('hush'));
 });
 
-test('groups and client metrics subscriptions are described with or without configs, loggers with their levels', async () => {
+test('group, client metrics and broker logger configs are described, including their defaults', async () => {
   const broker = new FakeBroker();
   broker.resourceConfigs.set(group, new Map([['g', new Map([['consumer.session.timeout.ms', '50000']])]]));
   broker.resourceConfigs.set(clientMetrics, new Map([['m', new Map([['interval.ms', '1000']])]]));
@@ -196,7 +196,7 @@ test('resources beyond the limit of one response return INVALID_REQUEST', async 
   }
 });
 
-test('the limit counts all settings that are searched, not only those that are returned', async () => {
+test('the response limit counts the configs that are searched, even if none is returned', async () => {
   const broker = new FakeBroker();
   broker.addTopic('a');
   for (const [type, name] of [
@@ -209,7 +209,7 @@ test('the limit counts all settings that are searched, not only those that are r
   }
 });
 
-test('a message that quotes a very long name is shortened; a name that cannot be encoded again closes the connection', async () => {
+test('a very long resource name gets an error, or closes the connection if it cannot be re-encoded', async () => {
   const broker = new FakeBroker();
   const longest = 'x'.repeat(32_767);
   const [refused] = await describe(broker, 4, [resource(topic, longest)]);

@@ -23,7 +23,7 @@ async function alter(broker: FakeBroker, dirs: Dirs, version = 2): Promise<strin
   );
 }
 
-test('owning shards are called by topic name, even for non-local partitions, and an unknown path is not found', async () => {
+test('partitions are routed to shards by topic name, and an unknown path returns LOG_DIR_NOT_FOUND', async () => {
   const broker = new FakeBroker({ shards: 3 });
   broker.directories = [directory('/one'), directory('/two')];
   broker.addTopic('a', { partitions: 2 });
@@ -62,7 +62,7 @@ test('the last directory wins for a duplicate partition', async () => {
   assert.deepEqual(request.items, [{ topic: 'a', partition: 0, directory: 0 }]);
 });
 
-test('an empty request gets an empty response; the outcome on a shard that died is unknown', async () => {
+test('an empty request gets an empty response, and a dead shard causes REQUEST_TIMED_OUT', async () => {
   const broker = new FakeBroker({ respond: () => undefined });
   broker.directories = [directory('/one')];
   assert.deepEqual(await alter(broker, []), []);
@@ -78,7 +78,7 @@ test('an invalid partition is not looked up', async () => {
   assert.equal(broker.requests.length, 0);
 });
 
-test('a name that is too long for a move is rejected before the directory is checked', async () => {
+test('a topic name that is too long for a future log is rejected before the directory lookup', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/one')];
   const name = 'x'.repeat(249);

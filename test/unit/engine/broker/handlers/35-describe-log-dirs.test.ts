@@ -51,7 +51,7 @@ test('with one directory, partitions without files are listed in it as empty', a
   assert.deepEqual(only!.contents, ['a-0:0', 'a-1:9']);
 });
 
-test('with several directories, partitions without files are spread over those that take new logs', async () => {
+test('partitions without files are spread over the log directories that accept new logs', async () => {
   const broker = new FakeBroker({
     properties: { 'log.dirs': '/one,/two,/three,/four', 'cordoned.log.dirs': '/three' },
   });
@@ -65,7 +65,7 @@ test('with several directories, partitions without files are spread over those t
   const found = (await describe(broker, 5, null)).map(({ contents }) => contents);
   assert.deepEqual(found.flat().sort(), ['a-0:0', 'a-1:9', 'a-2:0', 'a-3:0', 'moved-0:0']);
   assert.ok(found[0]!.length > 1 && found[1]!.length > 0, 'both have some');
-  // The controller knows this assignment. No other partition is placed in a directory that accepts no new logs.
+  // Only the partition that the controller already assigned there is listed in the cordoned directory.
   assert.deepEqual(found.slice(2), [['moved-0:0'], []]);
 });
 
@@ -86,7 +86,7 @@ test('only the requested partitions are listed, once each, and none for an empty
   assert.equal(none!.errorCode, 0);
 });
 
-test('an offline directory lists no logs, and one that does not respond has no sizes', async () => {
+test('an offline log directory lists no logs, and an unresponsive directory reports no volume size', async () => {
   const broker = new FakeBroker();
   broker.directories = [directory('/gone', false), { path: '/odd', isOnline: true, totalBytes: -1, usableBytes: -1 }];
   broker.addTopic('a', { partitions: 2 });

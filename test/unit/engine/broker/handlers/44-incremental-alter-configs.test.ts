@@ -55,7 +55,7 @@ async function alter(broker: FakeBroker, resources: readonly object[]) {
   return responses.map((each) => [each.resourceName, each.errorCode, each.errorMessage]);
 }
 
-test('a request that the controller decides is forwarded unchanged', async () => {
+test('a request that only the controller can handle is forwarded unchanged', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const resources = [resource(topic, 't', 'a'), resource(brokerType, '1', 'a'), resource(brokerType, '', 'a')];
@@ -67,7 +67,7 @@ test('a request that the controller decides is forwarded unchanged', async () =>
   );
 });
 
-test("another broker's configs are rejected locally, the rest are forwarded, and results keep the request order", async () => {
+test('results keep the request order when some resources are rejected locally and others are forwarded', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const twice = resource(brokerType, '7', 'a');
@@ -94,7 +94,7 @@ test("another broker's configs are rejected locally, the rest are forwarded, and
   ]);
 });
 
-test("duplicate keys and missing values are never forwarded, because Apache Kafka's controller would accept them", async () => {
+test("duplicate keys and null values are rejected locally, since Apache Kafka's controller accepts them", async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const without = (...operations: number[]) => ({
@@ -112,7 +112,7 @@ test("duplicate keys and missing values are never forwarded, because Apache Kafk
   assert.deepEqual(seen, [['t']]);
 });
 
-test('a broker refuses configs that it could not run with, without asking the controller', async () => {
+test('a broker rejects invalid dynamic configs without contacting the controller', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen);
   const change = (name: string, value: string) => ({ ...resource(brokerType, '1'), configs: [{ name, value }] });
@@ -130,7 +130,7 @@ test('a broker refuses configs that it could not run with, without asking the co
   assert.deepEqual(seen, [['1']]);
 });
 
-test('configs for all brokers are checked against the settings of the broker that gets the request', async () => {
+test('cluster-wide configs are validated against the settings of the receiving broker', async () => {
   const seen: string[][] = [];
   const broker = brokerOf(seen, { 'num.replica.fetchers': '4' });
   const fetchers = (value: string) => [
@@ -159,7 +159,7 @@ test('the controller is not contacted if the broker has handled every resource',
   );
 });
 
-test('a request that cannot be read, or that the controller does not respond to, closes its connection', async () => {
+test('the connection is closed if the request is malformed or the controller does not respond', async () => {
   const broker = brokerOf([]);
   const unreadable = await broker.sendRaw(apiKey.IncrementalAlterConfigs, 1, Buffer.from([9]));
   await unreadable.finished;
@@ -169,7 +169,7 @@ test('a request that cannot be read, or that the controller does not respond to,
   await assert.rejects(alter(broker, [resource(topic, 't', 'a'), resource(brokerType, '2', 'a')]), Aborted);
 });
 
-test('a message that quotes a very long name is shortened; a name that cannot be encoded again closes the connection', async () => {
+test('a very long resource name gets an error, or closes the connection if it cannot be re-encoded', async () => {
   const broker = brokerOf([]);
   const longest = 'x'.repeat(32_767);
   const [response] = await alter(broker, [resource(brokerType, longest, 'a')]);
@@ -200,7 +200,7 @@ test('cost is linear in the number of resources, whether they are rejected local
   });
 });
 
-test("a group's dead-letter topic is rejected if brokers may not write to a topic of that name", async () => {
+test("a group's dead-letter topic is rejected unless its name has the configured prefix", async () => {
   const seen: string[][] = [];
   const groups = ['failed', 'dlq.failed', ''].map((value) => ({
     resourceType: 32,

@@ -82,7 +82,7 @@ test('many producers are fetched in pages, one partition per message', async () 
   for (const { request } of broker.requests) assert.equal(request.items.length, 1);
 });
 
-test('a repeated partition is looked up once, and described repeatedly up to a limit', async () => {
+test('a duplicate partition is looked up once, and repeated in the response up to a limit', async () => {
   const broker = new FakeBroker({ respond: ownerWith(1000) });
   broker.addTopic('a');
   const often = 5000;

@@ -61,7 +61,7 @@ test('the broker enforces its own page limit', async () => {
   assert.deepEqual(firstPage.next, ['b', 1]);
 });
 
-test('a cursor continues where it points, even after a topic that is deleted or has no more partitions', async () => {
+test('pagination resumes at the cursor, even if its topic or partition does not exist', async () => {
   const broker = withTopics();
   const rest = [['b', [0, 1]]];
   assert.deepEqual((await describe(broker, [], 3, ['a', 2])).topics, [['a', [2]], ...rest]);

@@ -27,7 +27,7 @@ function setUp(allowed: readonly string[], shareVersion = 2): { member: ShareMem
   return { member: new ShareMember(broker.call.bind(broker) as Call, 'workers', 'a', topicId), steps };
 }
 
-test('without Read on the group, or with share groups off, both requests are refused as a whole', async () => {
+test('ShareFetch and ShareAcknowledge fail without Read on the group, or if share groups are disabled', async () => {
   const cases = [
     [setUp(['Read Topic', 'Describe Group']), errorCode.GROUP_AUTHORIZATION_FAILED],
     [setUp(['Read Topic', 'Read Group'], 0), errorCode.UNSUPPORTED_VERSION],

@@ -147,7 +147,7 @@ test('a response may list more items than a function call can take as arguments'
   );
 });
 
-test('a duplicate group is described repeatedly, up to a limit', async () => {
+test('a duplicate group is repeated in the response, up to a size limit', async () => {
   const memberMetadata = new Uint8Array(100_000);
   const members = [
     { memberId: 'm', clientId: 'c', clientHost: '/h', memberMetadata, memberAssignment: memberMetadata },
@@ -169,7 +169,7 @@ test('a duplicate group is described repeatedly, up to a limit', async () => {
   assert.equal(response.groups.at(-2)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('a duplicate consumer protocol group is described repeatedly, up to a limit', async () => {
+test('a duplicate consumer protocol group is repeated in the response, up to a size limit', async () => {
   const topicPartitions = Array.from({ length: 1000 }, () => ({ topicName: 'long'.repeat(50), partitions: [0] }));
   const members = [{ memberId: 'm', assignment: { topicPartitions }, targetAssignment: { topicPartitions } }];
   const broker = new FakeBroker({
@@ -187,7 +187,7 @@ test('a duplicate consumer protocol group is described repeatedly, up to a limit
   assert.equal(response.groups.at(-1)!.errorCode, errorCode.INVALID_REQUEST);
 });
 
-test('however many groups a request names, their coordinators are asked in batches, one batch at a time', async () => {
+test('a request for many groups is sent to each coordinator in batches, one batch at a time', async () => {
   const requests: GroupRequest[] = [];
   let waiting = 0;
   const broker = new FakeBroker({

@@ -56,7 +56,7 @@ test('members need Read on their group, and describing it needs Describe', async
     assert.equal((response as { errorCode: number }).errorCode, errorCode.GROUP_AUTHORIZATION_FAILED);
 });
 
-test('a client that may not see every topic of the topology can neither join nor describe', async () => {
+test('joining or describing a group requires Describe on every topic in the topology', async () => {
   assert.equal((await brokerOf().describe()).members.length, 1);
   for (const topic of ['in', 'out', 'changes']) {
     const { beat, describe } = brokerOf(`Describe Topic ${topic}`);
@@ -76,7 +76,7 @@ test('internal topics are created only for a client that may create them', async
   assert.deepEqual(creations[0]?.topics, [wanted]);
 });
 
-test('a topic has one creation request at a time, and a failure is reported to members and retried', async () => {
+test('an internal topic is requested only once at a time, and a failed creation is reported and retried', async () => {
   const { broker, creations, detail } = brokerOf();
   for (let beat = 0; beat < 2; beat++) await detail();
   creations[0]!.end(errorCode.INVALID_REPLICATION_FACTOR, 'too few brokers');

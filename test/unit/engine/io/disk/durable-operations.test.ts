@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { callByCall, durableOperations } from '../../../../../engine/io/disk/durable-operations.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
-test("even an existing directory's entry is synced, because its creator may have been killed", async (t) => {
+test('the parent of an existing directory is synced too, in case the creator was killed before its sync', async (t) => {
   const home = tempDirFor(t);
   const opened = t.mock.method(fs, 'open');
   const synced = (): unknown[] => opened.mock.calls.map((call) => call.arguments[0]);

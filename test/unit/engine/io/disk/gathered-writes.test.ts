@@ -48,7 +48,7 @@ function gathered() {
   return { writer, writes, timed, occupied: () => occupied };
 }
 
-it('hands over the writes of a turn together, including those made by their callbacks', () => {
+it('submits the writes of a turn as one batch, and also flushes writes added by their callbacks', () => {
   const { writer, writes, timed } = gathered();
   const told: number[] = [];
   const note: WriteCallback = (_error, written) => told.push(written);
@@ -61,7 +61,7 @@ it('hands over the writes of a turn together, including those made by their call
   assert.deepEqual(timed, [860, 7]);
 });
 
-it('writes automatically at the end of the current event', async () => {
+it('flushes queued writes automatically at the end of the current event', async () => {
   const { writes } = gathered();
   assert.equal(await new Promise((resolve) => writes.add(3, 0, [new Uint8Array(5)], (_, bytes) => resolve(bytes))), 5);
 });

@@ -37,7 +37,7 @@ it('runs operations in order with limited concurrency, and counts each completio
   assert.equal(trial.queue.queued, 2);
 });
 
-it('alternates between lanes, and keeps a slot free of removals', () => {
+it('alternates between lanes, and never lets removals use the last slot', () => {
   const trial = new Fixture(2);
   for (const name of ['x1', 'x2', 'x3']) trial.submit(lane.removal, name);
   assert.deepEqual(trial.started, ['x1'], 'one slot is not for removals');
@@ -49,7 +49,7 @@ it('alternates between lanes, and keeps a slot free of removals', () => {
   assert.equal(trial.started.at(-1), 'x2');
 });
 
-it('keeps one slot free of slow operations, namely syncs and removals', () => {
+it('never lets syncs and removals use the last slot', () => {
   const trial = new Fixture(3);
   for (const name of ['s1', 's2', 's3']) trial.submit(lane.sync, name);
   trial.submit(lane.removal, 'x1');

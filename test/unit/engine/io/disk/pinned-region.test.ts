@@ -40,7 +40,7 @@ async function written(calls: DiskCalls, path: string): Promise<DiskFile> {
 const pin = ({ disk }: DiskCalls, file: DiskFile, positionBytes = 0, lengthBytes = text.length): FileRegion | null =>
   disk.pin!(file, positionBytes, lengthBytes, true);
 
-it('pins cached bytes while writes use the pool, but nothing if the file is not open or the directory offline', async (t) => {
+it('pins cached bytes of open files in an online directory, even while writes use the pool', async (t) => {
   const slow = new DiskCalls(realDisk(tempDirFor(t)));
   assert.equal(sent(pin(slow, await written(slow, 'f'))!), text);
   const calls = await quickDisk(tempDirFor(t));
@@ -76,7 +76,7 @@ it('does not evict a pinned descriptor for another file', async (t) => {
   range.release();
 });
 
-it('pins only a fraction of its files, and more once they are released', async (t) => {
+it('limits pinned files to a fraction of the descriptor budget', async (t) => {
   const calls = await quickDisk(tempDirFor(t), 8);
   const files: DiskFile[] = [];
   for (let index = 0; index < 4; index++) files.push(await written(calls, `f${index}`));
@@ -91,7 +91,7 @@ it('pins only a fraction of its files, and more once they are released', async (
   assert.ok(pin(calls, files[max]!) !== null);
 });
 
-it('notifies exactly the regions that a truncation reaches, before it happens', async (t) => {
+it('notifies only the affected regions before a truncation', async (t) => {
   const calls = await quickDisk(tempDirFor(t));
   const file = await written(calls, 'f');
   const seen: string[] = [];

@@ -187,7 +187,7 @@ describe('a directory that responds at memory speed', () => {
 });
 
 describe('a directory that stalls', { skip: !isLinux }, () => {
-  it('blocks only its own share of the thread pool, and no other directory', async (t) => {
+  it('blocks only its own share of the thread pool, and does not delay other directories', async (t) => {
     const stalledRoot = tempDirFor(t);
     const fifo = join(stalledRoot, 'fifo');
     execFileSync('mkfifo', [fifo]);
@@ -303,7 +303,7 @@ describe('failures', { skip: !isLinux }, () => {
 });
 
 describe('descriptors', () => {
-  it('return to the budget when the operations that exceeded it have ended', async (t) => {
+  it('are closed down to the budget once the operations that use them have completed', async (t) => {
     const descriptors = new DescriptorCache(2);
     const calls = new DiskCalls(realDisk(tempDirFor(t), { descriptors }));
     const files = [calls.disk.file('a'), calls.disk.file('b')];

@@ -17,7 +17,7 @@ it('starts with direct writes, and allows more time for larger ones', () => {
   assert.ok(!policy.isDirect(0));
 });
 
-it('adds up slow writes that are close together', () => {
+it('counts slow writes in quick succession as one stall', () => {
   const policy = new SpeedPolicy();
   assert.deepEqual(
     [0, 10_000, 19_999].map((nowMs) => policy.direct(60, 0, nowMs)),
@@ -48,7 +48,7 @@ it('returns to direct writes soon if only the CPU is busy', () => {
   }
 });
 
-it('offloads bulk writes before any stall, and never small ones', () => {
+it('offloads bulk writes even without a stall, but keeps small writes direct', () => {
   const policy = new SpeedPolicy();
   for (let nowMs = 0; nowMs < 10_000; nowMs++) policy.writing(10_000, nowMs);
   assert.ok(policy.isDirect(10_000));
@@ -60,7 +60,7 @@ for (const [stallMs, periodMs] of [
   [500, 2000],
   [15, 100],
 ]) {
-  it(`shields a thread from nearly all stalls of ${stallMs} ms every ${periodMs} ms`, () => {
+  it(`avoids blocking the thread on nearly all stalls of ${stallMs} ms every ${periodMs} ms`, () => {
     const policy = new SpeedPolicy();
     let nowMs = 0;
     let blockedMs = 0;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { BulkEvents } from '#engine/io/net/bulk-events.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
-test('a ready bulk connection is served before any other is served twice, in whatever order epoll reports them', () => {
+test('ready bulk connections are served round-robin, regardless of the epoll event order', () => {
   const random = new SeededRandom(1);
   /** The ready slots, each with those that were served while it waited. */
   const ready = new Map<number, number[]>();

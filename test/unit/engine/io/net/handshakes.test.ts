@@ -35,7 +35,7 @@ test('2,000 distant clients that connect at once are all served', () => {
   assert.deepEqual(new Set(outcomesOf(new Array(2000).fill(500))), new Set(['served']));
 });
 
-test('a client that is slow because it opens 1,000 connections at once is served on all of them', () => {
+test('all handshakes of a slow client that opens 1,000 connections at once succeed', () => {
   const roundTripsMs = Array.from({ length: 1000 }, (_, index) => 8000 + 10 * index);
   assert.deepEqual(new Set(outcomesOf(roundTripsMs)), new Set(['served']));
 });
@@ -47,7 +47,7 @@ test('stalled handshakes never lock out a new client', () => {
   }
 });
 
-test('only a few steps run at a time, and started handshakes take priority over new ones', () => {
+test('handshake concurrency is limited, and handshakes in progress take priority over new ones', () => {
   const clock = new SteppedClock();
   const handshakes = new Handshakes(clock, (run) => void clock.schedule(1, run));
   let [running, begun, served] = [0, 0, 0];

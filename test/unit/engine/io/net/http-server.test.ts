@@ -47,7 +47,7 @@ function closed(socket: Socket): Promise<void> {
 
 const statusLine = (response: string): string => response.split('\r\n', 1)[0]!;
 
-test('serves pages with and without a query, and handles HEAD, unknown paths, other methods and failing pages', async (t) => {
+test('serves GET and HEAD, and returns 404, 405 and 500 for bad paths, methods and failing pages', async (t) => {
   const server = await serve(t);
   assert.deepEqual(await getPage(server.port, '/page'), { status: 200, text: 'a page\n', contentType: 'text/plain' });
   assert.equal((await getPage(server.port, '/page?x=1', 'x/y')).text, 'for x/y\n');
@@ -65,7 +65,7 @@ test('serves pages with and without a query, and handles HEAD, unknown paths, ot
   assert.match(String(failures.pop()), /a page that cannot be made/);
 });
 
-test("on loopback, the Host header must be an address or this machine's name, which blocks other origins", async (t) => {
+test('a loopback server rejects a Host header that is neither an IP address nor a local name', async (t) => {
   const server = await serve(t);
   for (const [host, status] of [
     ['localhost', 200],

@@ -266,7 +266,7 @@ describe('transport', () => {
     assert.deepEqual([ledger.isComplete(), ledger.failures], [true, 0]);
   });
 
-  it('fails if a file is too short, because later data would be mistaken for its bytes', async (t) => {
+  it('closes the connection if a file is shorter than the region to send', async (t) => {
     const { server, serverEvents, clientEvents } = await pair(t);
     if (server.writeFile === undefined && !skipForWant(t, 'native sockets')) return;
     const ledger = new WriteLedger();

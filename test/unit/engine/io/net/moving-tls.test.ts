@@ -78,7 +78,7 @@ test('a TLS connection and its decrypted bytes survive the exit of its thread on
   assert.equal(String((await once(client, 'data'))[0]), 'response');
 });
 
-test('TLS state is freed with the thread that offered it, and its connection is closed', { skip }, async (t) => {
+test('TLS state and its connection are released if the source thread exits during a move', { skip }, async (t) => {
   const { worker, client, offer } = await offerConnection(t);
   const fd = takeDescriptor(offer)!;
   await worker.terminate();

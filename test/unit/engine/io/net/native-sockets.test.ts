@@ -74,7 +74,7 @@ test('a blocked write continues after a read event that was polled before the pa
   assert.deepEqual(ledger.outcomes, [[false]]);
 });
 
-test('a sleeping thread is always woken through its token, and runs a turn immediately', { skip }, async (t) => {
+test('the wake token always wakes a sleeping thread, which runs a turn immediately', { skip }, async (t) => {
   // A wait for the doorbell does not keep the event loop alive.
   const keepAlive = setInterval(() => {}, 1000);
   t.after(() => clearInterval(keepAlive));

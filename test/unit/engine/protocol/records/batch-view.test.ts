@@ -99,7 +99,7 @@ test('a buffer is split at its batches', () => {
   }
 });
 
-test('a wrong size or magic stops the walk', () => {
+test('batch iteration stops at an invalid size or magic byte', () => {
   const good = builderWith(plainRecords(1)).build(checksum);
   for (const [position, byte] of [
     [16, 1],

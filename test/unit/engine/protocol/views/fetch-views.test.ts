@@ -196,7 +196,7 @@ test('a request over the element limit is rejected, counting forgotten partition
   assert.throws(() => view.open(more, 0, more.length, 12), { name: 'ProtocolError', reason: 'count-too-large' });
 });
 
-test('tags of later versions are refused, as Kafka does', () => {
+test('tagged fields from a later version are rejected, as in Apache Kafka', () => {
   const writer = new Writer();
   encodeFetchRequest(
     writer,
@@ -336,7 +336,7 @@ test('file regions are at the right positions among the other parts', () => {
   assert.deepEqual(bytesOf(parts), fromMemory);
 });
 
-test('a truncated or mutated request either opens or throws a ProtocolError', () => {
+test('a truncated or mutated request is either parsed or rejected with a ProtocolError', () => {
   const view = new FetchRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fitToVersion(given, v), v), version: v })),

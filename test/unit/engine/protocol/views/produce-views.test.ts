@@ -206,7 +206,7 @@ test('the writer produces the same bytes as the generated encoder', () => {
   );
 });
 
-test('a truncated or mutated request either opens or throws a ProtocolError', () => {
+test('a truncated or mutated request is either parsed or rejected with a ProtocolError', () => {
   const view = new ProduceRequestView();
   assertDamageIsHarmless(
     fc.tuple(request, version).map(([given, v]) => ({ ...lieInSharedMemory(fitToVersion(given, v), v), version: v })),

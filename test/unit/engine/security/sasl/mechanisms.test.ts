@@ -187,7 +187,7 @@ test('CVE-2021-38153: secrets are compared in constant time', async () => {
   assert.deepEqual(await scram('nobody'), known);
 });
 
-test('authenticating costs the server far less than a guess costs an attacker', async () => {
+test('a SCRAM exchange costs the server far less than one password guess costs an attacker', async () => {
   const users = await usersWith('alice', 'a');
   const guess = { ...digests, stretch: async () => saltedPassword };
   const { salt } = users.find(sha256, 'alice')!.credential;
@@ -225,7 +225,7 @@ test('an unknown user gets the same kind of challenge as an existing one', async
   assert.notEqual(await challenge('somebody'), unknown);
 });
 
-test('the client refuses servers that do not know the credential, or ask for too much work', async () => {
+test('the SCRAM client rejects an invalid server signature, nonce or iteration count', async () => {
   const client = (): ScramClient => new ScramClient(sha256, { name: 'alice', password: 'a' }, digests);
   const nonceOf = (one: ScramClient): string => /r=([^,]*)/.exec(Buffer.from(one.first()).toString())![1]!;
   const respond = async (rest: string, prefix?: string): Promise<unknown> => {

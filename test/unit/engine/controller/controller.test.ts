@@ -194,7 +194,7 @@ describe('controller', () => {
     assert.deepEqual([broker?.epoch, broker?.fenced, broker?.cordonedLogDirs], [9, false, []]);
   });
 
-  it('responds when records are committed and published, not before', async () => {
+  it('responds only after the records are committed and published', async () => {
     const fixture = await new Fixture().started();
     await fixture.createTopic('first');
     fixture.log.autoCommit = false;
@@ -269,11 +269,11 @@ describe('controller', () => {
     assert.deepEqual(responses, [[41], [44], [7]]);
   });
 
-  it('writes a large decision in full, regardless of the uncommitted backlog', async () => {
+  it('writes all leader changes for an unfenced broker, regardless of the uncommitted backlog', async () => {
     const fixture = await new Fixture().started();
     for (const name of ['a', 'b', 'c']) await fixture.createTopic(name, 1000, 3000);
     await fixture.heartbeat(true);
-    // As after a crash: all partitions get a leader again.
+    // Re-register as after a crash, so that every partition needs a new leader.
     await fixture.register(1);
     fixture.log.autoCommit = false;
     fixture.log.uncommittedRecords = 5000;
@@ -304,7 +304,7 @@ describe('controller', () => {
     assert.ok(!fixture.log.records.some(({ apiKey }) => apiKey === recordKey.partitionChange));
   });
 
-  it('treats a registration over a listener with the id of a live broker as a duplicate', async () => {
+  it("rejects a remote registration with a live broker's ID as DUPLICATE_BROKER_REGISTRATION", async () => {
     const fixture = await new Fixture().started();
     const end = fixture.log.endOffset();
     const { response } = await fixture.register(1, -1n, false);
@@ -396,7 +396,7 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('next')), [0]);
   });
 
-  it('closes the connection when a decision throws, and handles the next request', async () => {
+  it('closes the connection when a request handler throws, and handles the next request', async () => {
     const fixture = await new Fixture().started();
     const { image } = fixture;
     const written = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(image), 'written')!;

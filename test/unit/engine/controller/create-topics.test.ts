@@ -176,7 +176,7 @@ describe('CreateTopics', () => {
     ]);
   });
 
-  it('returns the counts, and the configs with their sources', () => {
+  it('returns the partition count, the replication factor, and the configs with their sources', () => {
     const fixture = new DecisionFixture();
     const wanted = { name: 'b', partitions: -1, factor: -1, configs: [['retention.ms', '1000']] as Config[] };
     const { response } = fixture.run(createTopics, 7, request([wanted]));

@@ -15,7 +15,7 @@ import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 
 const bytes = new Uint8Array(32);
 
-test('SCRAM iterations are bounded, and each user is changed or refused on its own', () => {
+test("SCRAM iterations are bounded, and each user's change succeeds or fails independently", () => {
   const fixture = new DecisionFixture();
   const upsert = (name: string, iterations: number, mechanism = 1) => ({
     name,

@@ -38,7 +38,7 @@ test('the controller places no replica of a delayed topic on an Apache Kafka bro
   }
 });
 
-test('an Apache Kafka broker may follow a delayed topic, and is elected last', () => {
+test('an Apache Kafka broker may be a follower of a delayed topic, but is the last choice as leader', () => {
   const { fixture, create, configure, idOf } = mixedCluster();
   assert.match(create(assignedTopic('t', [[apache, 1]], delayed)), /Broker 2 cannot be the first replica/);
   assert.equal(create(assignedTopic('t', [[1, apache, 3]], delayed)), '');

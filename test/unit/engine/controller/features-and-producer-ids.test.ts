@@ -113,7 +113,7 @@ describe('UpdateFeatures', () => {
     assert.deepEqual(raise(0, null, [['kraft.version', 0, 2]]).records, []);
   });
 
-  it('upgrades nothing until every configured controller has registered its features', () => {
+  it('rejects upgrades until every configured controller has registered its features', () => {
     const fixture = new DecisionFixture();
     const configured: typeof updateFeatures = (context, update) =>
       updateFeatures({ ...context, settings: { ...context.settings, configuredVoters: [1, 5] } }, update);

@@ -69,7 +69,7 @@ function startMonitor(securityProtocol = 0) {
   return { clock, lines, line, told, watch, update, cutAfter };
 }
 
-test("a reachable host needs one connection, and only the kernel's probes", () => {
+test('a reachable host is monitored over one connection, using only TCP keepalive probes', () => {
   const { clock, lines, line, told } = startMonitor();
   clock.advance(60_000);
   assert.deepEqual([lines.length, line.probes, told], [1, 0, []]);
@@ -88,7 +88,7 @@ test('a host is unreachable after the timeout, and reachable again as soon as it
   assert.deepEqual(told, [[2], []]);
 });
 
-test('a connection without any acknowledged probe is no evidence of failure', () => {
+test('a host is not reported as unreachable if it never acknowledged a probe', () => {
   const { clock, told, cutAfter } = startMonitor();
   cutAfter(0);
   clock.advance(60_000);
@@ -147,7 +147,7 @@ test('a fenced broker is not monitored, and a new registration gets a new probe 
   );
 });
 
-test('only a controller that has registered the feature gets reports', () => {
+test('unreachable hosts are reported only to a controller that has registered the feature', () => {
   const { clock, watch, cutAfter } = startMonitor();
   cutAfter(2000);
   clock.advance(1600);

@@ -31,7 +31,7 @@ class Cluster extends FakeBrokers {
   }
 }
 
-test('a hung replica leaves the ISR, rejoins when it responds, and leads only after it has recovered', () => {
+test('a hung replica leaves the ISR, and becomes leader again only after it has fully recovered', () => {
   const cluster = new Cluster();
   cluster.createTopic('single', [[11]]);
   cluster.report(11, 'slow');
@@ -51,7 +51,7 @@ test('a hung replica leaves the ISR, rejoins when it responds, and leads only af
   assert.equal(cluster.line('t'), untouched);
 });
 
-test('if all replicas are slow, the leader stays until another one is healthy', () => {
+test('if all replicas are slow, the leader does not change until another replica recovers', () => {
   const cluster = new Cluster();
   for (const id of [11, 12, 13]) cluster.report(id, 'slow');
   for (const id of [11, 12, 13]) assert.equal(cluster.report(id, 'hung', true), false);
@@ -64,7 +64,7 @@ test('a broker whose shard is blocked by the only hung disk is fenced', () => {
   assert.equal(new Cluster().report(11, 'hung', true), true);
 });
 
-test('full replicas leave the ISR down to min.insync.replicas, except in internal topics', () => {
+test('replicas on full disks leave the ISR down to min.insync.replicas, except in internal topics', () => {
   const cluster = new Cluster();
   for (const id of [11, 12, 13]) cluster.report(id, 'full');
   assert.equal(cluster.line('t'), '12 isr 12,13 elr  last ');
@@ -80,7 +80,7 @@ test('the other log directories of the broker keep their leaderships', () => {
   assert.deepEqual([cluster.partition('__consumer_offsets').leader, cluster.line('t')], [12, untouched]);
 });
 
-test('a topic created while a directory is full also moves away from that directory', () => {
+test('new replicas in a full log directory also lose their leadership and leave the ISR', () => {
   const cluster = new Cluster();
   cluster.report(11, 'full');
   cluster.createTopic(
@@ -94,7 +94,7 @@ test('a topic created while a directory is full also moves away from that direct
   assert.equal(cluster.line('new', 2499), '12 isr 12 elr  last ');
 });
 
-test('no session expires while the disk of the active controller holds up the metadata log', () => {
+test('broker sessions do not expire while a slow disk on the active controller delays metadata commits', () => {
   const cluster = new Cluster();
   cluster.report(11, 'slow');
   cluster.log.autoCommit = false;

@@ -78,7 +78,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('gives every broker a full session when it becomes active', () => {
+  it("restarts every broker's session timeout when it becomes the active controller", () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -130,7 +130,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.image.written.broker(11)?.fenced, false);
   });
 
-  it('probes every broker on activation, because the previous active controller may have been a broker that died', () => {
+  it('probes every broker on activation, in case the previous active controller was a broker that died', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]]);
@@ -144,7 +144,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr  last ');
   });
 
-  it('a refused connection does not fence a broker that was never reached: a firewall looks like a closed port', () => {
+  it('does not fence a broker on a refused connection if it was never reachable, since it may be firewalled', () => {
     const cluster = new FakeBrokers();
     for (const id of [11, 12]) cluster.refusing.add(id);
     cluster.start(11, 12);
@@ -159,7 +159,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11,12 elr  last ');
   });
 
-  it('must reach a broker again after it re-registers: its ports may not be open yet', () => {
+  it('ignores the closed port of a re-registered broker until a probe has succeeded', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     advanceTime(cluster, 1000, 11, 12);
@@ -199,7 +199,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.heartbeat(11, { shutDown: true }).shouldShutDown, true);
   });
 
-  it('accepts a new incarnation immediately after a controlled shutdown, but after a crash only once the session expires', () => {
+  it('accepts a new incarnation after a controlled shutdown at once, and after a crash on session expiry', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.heartbeat(11, { shutDown: true });
@@ -339,7 +339,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.line('t'), '12 isr 12 elr 11 last ');
   });
 
-  it('fences a broker whose directories have all failed, even without its request, and logs it once', () => {
+  it('fences a broker whose log directories have all failed, and writes the change only once', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12);
     cluster.createTopic('t', [[11, 12]], twoInsync);
@@ -373,7 +373,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.partition('t').leader, 11);
   });
 
-  it('uses the target replicas of an ongoing reassignment when the replication factor must not change', () => {
+  it('checks the replication factor against the target replicas of an ongoing reassignment', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13, 14);
     cluster.createTopic('t', [[11, 12]]);
@@ -383,7 +383,7 @@ describe('a controller with many brokers', () => {
     assert.deepEqual(cluster.partition('t').addingReplicas, [14]);
   });
 
-  it('completes the remainder of a superseded reassignment', () => {
+  it('completes a superseding reassignment immediately if its target replicas are in sync', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12]]);
@@ -431,7 +431,7 @@ describe('a controller with many brokers', () => {
     assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
   });
 
-  it('applies a duplicate partition entry to the result of the first', () => {
+  it('validates a duplicate AlterPartition entry against the result of the first entry', () => {
     const cluster = new FakeBrokers();
     cluster.start(11, 12, 13);
     cluster.createTopic('t', [[11, 12, 13]], { 'min.insync.replicas': '3' });

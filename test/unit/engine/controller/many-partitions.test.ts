@@ -42,7 +42,7 @@ function count(cluster: FakeBrokers): Record<string, number> {
 const all = topics.length * partitionsEach;
 
 describe('a controller with very many partitions', () => {
-  it('fences a broker in parts, each of which is committed before the next is decided', () => {
+  it('fences a broker in parts, and commits each part before computing the next', () => {
     const cluster = largeCluster([11, 12]);
     cluster.clock.advance(5000);
     cluster.heartbeat(12);
@@ -62,7 +62,7 @@ describe('a controller with very many partitions', () => {
     assert.deepEqual(count(cluster), { '12 isr 12 elr ': all });
   });
 
-  it('handles a controlled shutdown, a restart and a return from a crash in parts', () => {
+  it('handles a controlled shutdown, a clean restart and an unclean restart in parts', () => {
     const cluster = clusterLedBy11();
     const leave = () => cluster.heartbeat(11, { shutDown: true }).shouldShutDown;
     assert.equal(leave(), false);
@@ -103,7 +103,7 @@ describe('a controller with very many partitions', () => {
     assert.equal(count(cluster)['-1 isr  elr 11'], controllerLimits.changesPerPart);
   });
 
-  it('does not lose a partition whose directory is reported during shutdown, however the broker restarts', () => {
+  it('keeps the leader of a partition whose directory is assigned during shutdown, after any kind of restart', () => {
     for (const isClean of [true, false]) {
       const cluster = new FakeBrokers();
       cluster.register(11, 0, false, 2);
@@ -140,7 +140,7 @@ describe('a controller with very many partitions', () => {
     assert.deepEqual(count(cluster), { '-1 isr  elr 12': all });
   });
 
-  it('lets all brokers stop without moving their leaderships, and makes each of them eligible at the next start', () => {
+  it('moves no leaders when all brokers stop, and adds cleanly stopped brokers to the ELR at restart', () => {
     const cluster = largeCluster([11, 12]);
     const leave = (id: number) => cluster.heartbeat(id, { shutDown: true }).shouldShutDown;
     for (const topic of ['g', 'h', 'i', 'j', 'k', 'l', 'm', 'n', 'o', 'p']) {
@@ -187,7 +187,7 @@ describe('a controller with very many partitions', () => {
     }
   });
 
-  it('fences stopped brokers if the controller outlives their controlled shutdown', () => {
+  it('fences stopped brokers if the controller keeps running after a cluster-wide shutdown', () => {
     const cluster = largeCluster([11, 12]);
     for (const topic of ['g', 'h', 'i', 'j', 'k', 'l']) {
       assert.equal(cluster.createTopic(topic, new Array(partitionsEach).fill([11, 12])), 0);

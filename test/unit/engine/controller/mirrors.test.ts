@@ -74,7 +74,7 @@ class Controller extends DecisionFixture {
   }
 }
 
-test('one of two concurrent changes to a mirror fails, and a stopped mirror stays stopped', () => {
+test('a mirror update must have the next version, and a stopped mirror cannot be restarted', () => {
   const controller = new Controller();
   assert.match(controller.store({ version: 2 }), /must be 1/);
   assert.equal(controller.store({}), 'ok');
@@ -127,7 +127,7 @@ test('stored credentials are not sent to another address', () => {
   assert.equal(controller.store({ version: 2, bootstrapServers: 'other:9092' }, 'east', secret), 'ok');
 });
 
-test('only a running mirror creates a mirrored topic, and owns it until it is stopped', () => {
+test('only a running mirror can create a mirrored topic, which stays read-only until the mirror is stopped', () => {
   const controller = new Controller();
   const configs = { [mirrorNameKey]: 'east', [sourceTopicIdKey]: 'a' };
   assert.match(controller.createOrders(configs, 200_005), /no running mirror east/);
@@ -154,7 +154,7 @@ test('only a running mirror creates a mirrored topic, and owns it until it is st
   assert.equal(controller.store(null), 'ok');
 });
 
-test('only a reverse mirror adopts an existing topic, and bumps its leader epochs once', () => {
+test('only a reverse mirror can adopt an existing topic, and adoption bumps the leader epochs once', () => {
   const controller = new Controller();
   controller.createOrders({});
   controller.store({});
@@ -166,7 +166,7 @@ test('only a reverse mirror adopts an existing topic, and bumps its leader epoch
   }
 });
 
-test('a topic is mirrored, stopped, opened and resumed in that order only', () => {
+test('mirroring of a stopped topic can resume only after the topic has been made writable', () => {
   const controller = new Controller();
   controller.store({ level: 2 });
   controller.createOrders({ [mirrorNameKey]: 'east' }, 200_000);
@@ -183,7 +183,7 @@ test('a topic is mirrored, stopped, opened and resumed in that order only', () =
   assert.equal(controller.alterTopic({ [mirrorNameKey]: 'east' }), 'ok');
 });
 
-test("leader epochs rise above the source's, and never fall", () => {
+test('leader epochs are raised above those of the source topic, and never decrease', () => {
   const controller = new Controller();
   controller.createOrders({});
   controller.store({ isReverse: true });

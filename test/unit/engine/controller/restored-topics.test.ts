@@ -26,7 +26,7 @@ function create(fixture: DecisionFixture, ...topics: object[]) {
   return fixture.run(createTopics, 7, overTheWire(createTopicsCodec, { topics }, 7)).response.topics![0]!;
 }
 
-test('a restored topic keeps its ID only if it is unused and no broker is down, and producer IDs never decrease', () => {
+test('a restored topic keeps its ID only if the ID is unused and no broker is down', () => {
   const fixture = new DecisionFixture();
   assert.equal(create(fixture, restored('a')).topicId, topicId);
   const second = create(fixture, restored('b', { nextProducerId: 10n }));

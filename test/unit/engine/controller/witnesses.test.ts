@@ -31,15 +31,15 @@ class Case {
 }
 
 const layouts: readonly (readonly [string, number[], number[], boolean])[] = [
-  ['two nodes have no witness', [1, 2], [], false],
-  ['the controller’s own broker is no witness', [1, 2], [1], false],
-  ['a broker is no witness against itself', [1, 2, 3], [2], false],
-  ['three nodes need one witness', [1, 2, 3], [3], true],
-  ['the controller alone is not believed', [1, 2, 3], [], false],
+  ['a broker is not fenced in a two-node cluster, which has no witness', [1, 2], [], false],
+  ['the broker on the controller’s node does not count as a witness', [1, 2], [1], false],
+  ['a broker does not count as a witness of its own failure', [1, 2, 3], [2], false],
+  ['one witness is enough to fence a broker in a three-node cluster', [1, 2, 3], [3], true],
+  ['the controller does not fence an unreachable broker without a witness', [1, 2, 3], [], false],
   ['a dedicated controller with two brokers needs one witness', [2, 3], [3], true],
-  ['half of the nodes are too few', [1, 2, 3, 4], [3], false],
-  ['three of five nodes are enough', [2, 3, 4, 5], [3, 4], true],
-  ['a broker that is not registered is no witness', [1, 2, 3], [4], false],
+  ['a broker is not fenced if only half of the nodes cannot reach it', [1, 2, 3, 4], [3], false],
+  ['a broker is fenced if three of five nodes cannot reach it', [2, 3, 4, 5], [3, 4], true],
+  ['an unregistered broker does not count as a witness', [1, 2, 3], [4], false],
 ];
 
 for (const [name, brokers, witnesses, isFenced] of layouts) {
@@ -48,17 +48,17 @@ for (const [name, brokers, witnesses, isFenced] of layouts) {
 
 const doubts: Readonly<Record<string, (given: Case) => unknown>> = {
   'the controller can reach the host': (given) => given.silent.pop(),
-  'the witness takes its report back': (given) => given.reports(3, []),
+  'the witness withdraws its report': (given) => given.reports(3, []),
   'the report is about an earlier registration': (given) => given.reports(3, [{ id: 2, epoch: 5 }]),
   'the report is from an earlier registration': (given) => given.reports(3, [host(2)], 5),
-  'the report is old': (given) => (given.nowMs += silenceMs),
+  'the report has expired': (given) => (given.nowMs += silenceMs),
   'the witness is fenced': (given) => (given.brokers[2] = { ...given.brokers[2], fenced: true }),
   'the broker has sent a heartbeat': (given) => given.reports(2, []),
   'the broker has fetched the metadata log': (given) => (given.fetchedMs = given.nowMs - silenceMs + 1),
 };
 
 for (const [name, change] of Object.entries(doubts)) {
-  test(`no broker is unreachable if ${name}`, () => {
+  test(`a broker is not considered unreachable if ${name}`, () => {
     const given = new Case([1, 2, 3], [3]);
     assert.deepEqual(given.vanished(), [2]);
     change(given);
@@ -66,7 +66,7 @@ for (const [name, change] of Object.entries(doubts)) {
   });
 }
 
-test('a broker that returns after fencing gets its full session timeout for a while, but a new incarnation does not', () => {
+test('witness reports are ignored for a while after they fenced a broker, unless it is a new incarnation', () => {
   const given = new Case([1, 2, 3], [3]);
   given.witnesses.recordFenced(given.brokers[1], given.nowMs);
   given.nowMs += distrustMs - 1;

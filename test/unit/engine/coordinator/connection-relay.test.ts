@@ -65,7 +65,7 @@ test('a burst of connections to one shard is spread over all shards', () => {
   assert.equal(counts[0]!.total, 9);
 });
 
-test('a dead shard gets no connections, and its own are closed', () => {
+test('a connection is never relayed to a dead shard, and is closed if no shard is alive', () => {
   const { counts, sentTo, dead, relay, give } = setUp(2);
   counts[0]!.enter(address);
   counts[0]!.enter(address);
@@ -81,7 +81,7 @@ test('a dead shard gets no connections, and its own are closed', () => {
   assert.throws(() => fstatSync(lost), { code: 'EBADF' });
 });
 
-test('a connection that a dying shard never accepted is closed once, and its descriptor is not used again', () => {
+test('a descriptor is closed exactly once if the target shard dies before adopting its connection', () => {
   const { counts, relay, give } = setUp(2);
   for (let n = 0; n < 4; n++) counts[0]!.enter(address);
   const taken = give(0);
@@ -99,7 +99,7 @@ test('a connection that a dying shard never accepted is closed once, and its des
   }
 });
 
-test('a connection goes to the requested shard, but returns if that shard has more connections or is dead', () => {
+test('a connection is relayed to the requested shard unless that shard has more connections or is dead', () => {
   const { counts, connectionCounts, dead, sentTo, give } = setUp(3);
   for (const shard of [0, 0, 0, 1, 1, 2]) counts[shard]!.enter(address);
   const numbers = () => [0, 1, 2].map((shard) => ConnectionCounts.of(connectionCounts, shard));
@@ -115,7 +115,7 @@ test('a connection goes to the requested shard, but returns if that shard has mo
   assert.deepEqual(sentTo, [1, 0, 0, 0]);
 });
 
-test('a connection that closed with the offering shard is not relayed', () => {
+test('a connection is not relayed if it was closed when its source shard exited', () => {
   const { counts, sentTo, relay } = setUp(2);
   counts[0]!.enter(address);
   relay.take(0, { kind: 'handOver', offer: gone, address, listener: 'A' });

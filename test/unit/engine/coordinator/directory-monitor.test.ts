@@ -42,7 +42,7 @@ test('the default reserve suits small volumes, laptops and servers', () => {
   ]);
 });
 
-test('writers stop at the reserve at any rate, and resume a little above it', () => {
+test('a directory becomes full at the reserve for any write rate, and recovers slightly above it', () => {
   const { clock, health, volume } = monitored();
   const random = new SeededRandom(1);
   clock.advance(300);
@@ -62,7 +62,7 @@ test('writers stop at the reserve at any rate, and resume a little above it', ()
   assert.deepEqual([1.1 * gib, 1.3 * gib, 1.1 * gib, 0].map(isFullWith), [true, false, false, true]);
 });
 
-test('one stuck write marks a directory as hung even if others complete, and a recurrence doubles the recovery time', () => {
+test('one stuck write marks a directory as hung, and a second hang doubles the recovery time', () => {
   const { clock, watch, changes } = monitored();
   for (let round = 0; round < 2; round++) {
     const ended = watch.begin('write');
@@ -77,7 +77,7 @@ test('one stuck write marks a directory as hung even if others complete, and a r
   assert.deepEqual(changes, [...first, 'slow 102', 'hung 106', 'slow 111', 'recovering 115', 'healthy 171']);
 });
 
-test('an fsync may take longer, and time in which the process was suspended does not count', () => {
+test('fsync has a longer hang timeout than writes, and process suspensions do not count towards it', () => {
   const { clock, watch, health } = monitored();
   watch.begin('other');
   clock.advance(20_000);
@@ -106,7 +106,7 @@ test('compaction never fills a directory, but may use the reserve of a full one'
   assert.ok(health.tryTake(0, 500 * mib));
 });
 
-test('appends do not use up an old measurement when the free space has become unknown', () => {
+test('a stale free space measurement does not mark a directory as full', () => {
   const { clock, health, volume } = monitored();
   volume.usableBytes = 2 * gib;
   clock.advance(2000);

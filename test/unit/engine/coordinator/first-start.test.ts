@@ -52,7 +52,7 @@ test('a relative directory is reported as an absolute path', (t) => {
   assert.match(message, /is relative, so it depends on the working directory\./);
 });
 
-test('empty and missing directories are formatted if there is no config file, or if it enables that', (t) => {
+test('empty and missing directories may be formatted if there is no config file or auto-formatting is enabled', (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, 'empty/lost+found'), { recursive: true });
   const directories = `${home}/empty,${home}/absent`;
@@ -87,7 +87,7 @@ test('an interrupted format does not prevent formatting at the next start', (t) 
   assert.equal(mayFormat(configOf(directory, byItself), file), true);
 });
 
-test("a directory is not treated as missing if it exists under Apache Kafka's decoding of its name", (t) => {
+test('a directory is not treated as missing if Apache Kafka created it with a misdecoded UTF-8 name', (t) => {
   const home = tempDirFor(t);
   mkdirSync(join(home, 'mÃ¼ller'));
   writeFileSync(join(home, 'mÃ¼ller/meta.properties'), '');
@@ -113,7 +113,7 @@ test('a node of a multi-node cluster is never advised to create a new cluster', 
   assert.ok(message.endsWith(`bin/kafka-storage.sh format --no-initial-controllers -t CLUSTER_ID -c ${file}`), message);
 });
 
-test('if any directory is formatted, validation is left to the later checks', (t) => {
+test('no directory is auto-formatted if any directory is already formatted', (t) => {
   const [formatted, empty] = [directoryWith(t, ['meta.properties']), tempDirFor(t)];
   assert.equal(mayFormat(configOf(`${formatted},${empty}`), file), false);
 });

@@ -29,7 +29,7 @@ function chosen(...settings: Parameters<typeof propertiesOf>): string[] {
   return listeners.map(({ listener, mechanisms }) => [listener, ...mechanisms].join(' '));
 }
 
-test('callers use all SASL listeners, but passwords work on the inter-broker listener only if it is listed first', () => {
+test('the gateway uses all SASL listeners, but PLAIN on the inter-broker listener only if it is listed first', () => {
   const both = ['SASL_PLAINTEXT', 'SASL_SSL'] as const;
   assert.deepEqual(chosen(both), ['FIRST PLAIN OAUTHBEARER', 'SECOND PLAIN OAUTHBEARER']);
   assert.deepEqual(chosen(both, { 'inter.broker.listener.name': 'SECOND' }), [
@@ -38,13 +38,13 @@ test('callers use all SASL listeners, but passwords work on the inter-broker lis
   ]);
 });
 
-test('callers never use a listener that requires certificates, or an unauthenticated one if a SASL listener exists', () => {
+test('the gateway never uses an mTLS listener, nor an unauthenticated listener if a SASL listener exists', () => {
   assert.deepEqual(chosen(['SSL', 'SSL'], { 'listener.name.first.ssl.client.auth': 'required' }), ['SECOND']);
   assert.deepEqual(chosen(['SSL', 'SSL'], { 'ssl.client.auth': 'required' }), []);
   assert.deepEqual(chosen(['PLAINTEXT', 'SASL_SSL'], { 'listener.name.second.ssl.client.auth': 'required' }), []);
 });
 
-test("callers never use the node's certificate, and get an explanation if every listener requires one", async () => {
+test("gateway callers never use the node's certificate, and get a 403 if all listeners require mTLS", async () => {
   const certificates = new TestCertificates();
   const peer = { listener: 'FIRST', address: '127.0.0.1:1' };
   const task = {

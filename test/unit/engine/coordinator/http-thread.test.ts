@@ -43,7 +43,7 @@ test('a thread that dies is restarted, and gets its state again', async () => {
   assert.equal(starts(), 2);
 });
 
-test('a thread that cannot listen is abandoned, with an error if it was configured explicitly and a warning otherwise', async () => {
+test('a thread that cannot bind is not restarted, and logs an error (a warning for the default address)', async () => {
   for (const isDefault of [false, true]) {
     const script = `${head}parentPort.postMessage({ kind: 'refused', message: 'the port is in use' });`;
     const { service, logger, starts } = serviceOf(script, isDefault);

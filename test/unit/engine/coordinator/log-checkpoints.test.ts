@@ -51,7 +51,7 @@ async function logsIn(disk: HoldingDisk['disk'], file: string): Promise<string[]
   return parseOffsetCheckpoint(bytes, (topic, partition) => logs.push(`${topic}-${partition}`)) ? logs : undefined;
 }
 
-test('checkpoint writes during log discovery wait until the files have been read', async () => {
+test('a checkpoint write during log discovery waits until the checkpoint files have been read', async () => {
   const files = {
     [checkpointFileNames.logStartOffset]: formatOffsetCheckpoint([{ topic: 't', partition: 0, offset: 7 }]),
   };

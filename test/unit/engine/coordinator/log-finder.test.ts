@@ -76,7 +76,7 @@ async function find(
 
 const stray = `t-0.${'0'.repeat(32)}-stray`;
 
-test('a future log is found beside its current log, whichever broker software named it', async () => {
+test('a future log is matched to its current log, even if Apache Kafka named it', async () => {
   for (const assigned of [-1, 0, 1]) {
     const found = await find([['t-0'], [apachesName]], assigned);
     assert.deepEqual([found.current, found.future, found.futureRecoveryPoint], [0, 1, 7]);
@@ -85,7 +85,7 @@ test('a future log is found beside its current log, whichever broker software na
   }
 });
 
-test('a future log replaces a missing current log only if it was reported to the controller', async () => {
+test('a future log replaces a missing current log only if the controller has assigned its directory', async () => {
   const promoted = await find([[], [canonical]], 1);
   assert.deepEqual([promoted.current, promoted.future, promoted.recoveryPoint], [1, -1, 0]);
   assert.deepEqual(
@@ -97,7 +97,7 @@ test('a future log replaces a missing current log only if it was reported to the
   );
   const unknown = await find([[], [canonical]], 0);
   assert.deepEqual([unknown.current, unknown.future, unknown.left], [-1, -1, [[], [stray]]]);
-  // The current log may be in the offline directory: the future log is kept until that returns.
+  // The current log may be in the offline directory, so the future log is kept until the directory is back.
   const lost = await find([['t-0'], [canonical]], 0, [0]);
   assert.deepEqual([lost.current, lost.future], [lostDirectory, 1]);
   assert.deepEqual(lost.left[1], [canonical]);
@@ -105,7 +105,7 @@ test('a future log replaces a missing current log only if it was reported to the
   assert.deepEqual([saved.current, saved.future], [1, -1]);
 });
 
-test('of two duplicate logs, the one known to the controller is used, or either if it knows neither', async () => {
+test("a duplicate log is resolved by the controller's directory assignment, or else by directory order", async () => {
   for (const [assigned, current] of [
     [0, 0],
     [1, 1],
@@ -127,7 +127,7 @@ test('a log whose partition was reassigned to other nodes is marked as stray, an
   assert.deepEqual(found.counts, [0, 0]);
 });
 
-test('a second future log, one without a topic, and one in the directory of its current log are marked as stray', async () => {
+test('duplicate, orphaned and misplaced future logs are marked as stray', async () => {
   const two = await find([['t-0'], [canonical], [canonical]], 2);
   assert.deepEqual([two.current, two.future], [0, 1]);
   assert.deepEqual(two.left, [['t-0'], [canonical], [stray]]);
@@ -138,13 +138,13 @@ test('a second future log, one without a topic, and one in the directory of its 
   assert.deepEqual(unknown.left, [[`gone-3.${'0'.repeat(32)}-stray`]]);
 });
 
-test('logs that an earlier start marked as stray are left alone, and logged at each start', async () => {
+test('existing stray logs are kept, and cause a warning at each start', async () => {
   const found = await find([['t-0', stray]], 0);
   assert.deepEqual(found.left, [['t-0', stray]]);
   assert.deepEqual(found.warnings, [{ directory: '/d0', count: 1, logs: [stray] }]);
 });
 
-test('after a crash, a checkpoint line without a log means a loss, unless the log was just deleted', async () => {
+test('after a crash, a checkpoint entry without a log means data loss, unless the log was deleted', async () => {
   const recoveryPointOf = async (...names: string[]) => (await find([names], -1, [], 1, [1, 2])).recoveryPoint;
   assert.deepEqual([await recoveryPointOf(), await recoveryPointOf(`t-0.${'ab'.repeat(16)}-delete`)], [7, 0]);
 });

@@ -19,28 +19,28 @@ test('if all connections use all partitions, half of the connections and half of
   assert.deepEqual([split?.connections.length, split?.slots.length], [2, 3]);
 });
 
-test('the partitions that move are those that the moving connections use most', () => {
+test('a split moves the partitions that the moved connections use most', () => {
   const split = ofFirstShard([flow(1, 10, 5), flow(1, 11, 100), flow(2, 10, 100), flow(2, 11, 5)]);
   assert.deepEqual(split, { connections: [1], slots: [11] });
 });
 
-test('a single busy partition has its connections split, and a single busy connection has its partitions split', () => {
+test('the load of one busy partition is split by connection, and that of one busy connection by partition', () => {
   assert.deepEqual(ofFirstShard(everyPair([1, 2], [10])), { connections: [1], slots: [] });
   assert.deepEqual(ofFirstShard(everyPair([1], [10, 11])), { connections: [], slots: [10] });
 });
 
-test('an indivisible hot spot is not moved, nor is negligible load next to it', () => {
+test('no split is planned if one connection and one partition carry nearly all the load', () => {
   assert.equal(ofFirstShard([]), undefined);
   assert.equal(ofFirstShard([flow(1, 10)]), undefined);
   assert.equal(ofFirstShard([flow(1, 10, 1000), flow(2, 11, 10)]), undefined);
 });
 
-test('followers, and connections that use no partition, count too', () => {
+test('load from followers and from connections without partitions is also split', () => {
   assert.deepEqual(ofFirstShard([flow(noConnection, 10), flow(noConnection, 11)]), { connections: [], slots: [10] });
   assert.deepEqual(ofFirstShard([flow(1, noSlot), flow(2, noSlot)]), { connections: [1], slots: [] });
 });
 
-test("a split lists only the shard's own items, once each, and never most of its load", () => {
+test("a split moves only the shard's own slots and connections, and between 10% and 62.5% of its load", () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
     const draw = (): Flow[] => {

@@ -4,7 +4,7 @@ import { QuorumMonitor } from '../../../../engine/coordinator/quorum-monitor.ts'
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
-test('names the controllers that a node waits for, once for each change of their status', () => {
+test('a node without a quorum leader logs the status of the controllers whenever it changes', () => {
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
   const responses = new Map<number, boolean | null>([

@@ -46,7 +46,7 @@ test('the epoch left by a killed process is valid, except after a reboot or in a
   }
 });
 
-test('a failed directory loses its marker', async (t) => {
+test('the running marker of a failed directory is removed without errors', async (t) => {
   const path = tempDirFor(t);
   const marker = join(path, runningMarkerName);
   writeFileSync(marker, 'x');

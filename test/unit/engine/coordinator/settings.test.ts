@@ -38,7 +38,7 @@ controller.quorum.bootstrap.servers=localhost:9093
   assert.deepEqual(addresses(read(`start ${file}`).config.advertisedBrokerListeners), ['localhost:9092']);
 });
 
-test("a listener's users come from its own key, then from Java's JAAS file, and only then from sasl.jaas.config", (t) => {
+test('JAAS precedence is the listener-prefixed key, then the JAAS file, then sasl.jaas.config', (t) => {
   const directory = tempDirFor(t);
   const file = join(directory, 'server.properties');
   const users = (name: string): string =>
@@ -77,7 +77,7 @@ listener.name.key.plain.sasl.jaas.config=${users('key')}
   assert.deepEqual(['KEY', 'OWN', 'SHARED'].map(usersOf), [['key'], ['own'], ['shared']]);
 });
 
-test('without a file, --port changes the listener for clients and lets the others take free ports', () => {
+test('without a config file, --port sets the client port, and the other listeners use ephemeral ports', () => {
   const { config, file, isJson } = read('start --json --port 9192');
   assert.equal(file, undefined);
   assert.ok(isJson);

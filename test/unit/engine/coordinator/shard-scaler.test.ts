@@ -76,7 +76,7 @@ class Model {
   }
 }
 
-test('a light load keeps one thread, and a moderate one has a second thread ready but unused', () => {
+test('light load runs one shard, and moderate load starts a second shard as a standby', () => {
   const node = new Model(16);
   node.offer(0.3);
   node.run(60_000);
@@ -136,7 +136,7 @@ test('shards are released when the load ends, but not during a short pause', () 
   );
 });
 
-test('a slot that could not leave a released shard moves later', () => {
+test('a slot that could not be moved off a released shard is retried later', () => {
   const node = new Model(2);
   node.offer(1);
   node.run(5000);

@@ -34,7 +34,7 @@ test('a topic deleted and recreated within one image also waits', async () => {
   assert.ok(stale.mayPublish(both, never));
 });
 
-test('names of deleted topics are not kept for ever', async () => {
+test('the set of deleted topic names is bounded by writing the checkpoint files', async () => {
   const written: number[] = [];
   let finish = (): void => {};
   const stale = new StaleCheckpoints((topics) => {

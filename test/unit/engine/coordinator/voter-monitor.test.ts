@@ -23,7 +23,7 @@ function watched(voters: readonly Voter[], kraftVersion = 1) {
   return { place, said };
 }
 
-test('a controller whose disk was replaced suggests the two commands that make it a voter again', () => {
+test('a controller with a replaced disk logs the remove-controller and add-controller commands to run', () => {
   const { place, said } = watched([voter(1, 'one'), voter(2, 'two'), voter(3, 'old')]);
   assert.deepEqual(said(4000), []);
   const [message, ...others] = said(60_000);
@@ -42,7 +42,7 @@ test('a controller whose disk was replaced suggests the two commands that make i
   assert.deepEqual(said(60_000), []);
 });
 
-test('a controller that is new to the quorum suggests one command, and static or current voters suggest none', () => {
+test('a new controller logs the add-controller command, but static and current voters log nothing', () => {
   assert.match(watched([voter(1, 'one')]).said(10_000)[0]!, /To add it, run: \S+ .* add-controller$/);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'new')]).said(100_000), []);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'old')], 0).said(100_000), []);

@@ -193,7 +193,7 @@ describe('publisher', () => {
     );
   });
 
-  it('counts an image as published when the last shard has acted on it', () => {
+  it('counts an image as published only after every shard has applied it', () => {
     const fixture = new Fixture(3);
     fixture.publisher.start();
     fixture.settle();
@@ -214,7 +214,7 @@ describe('publisher', () => {
     assert.ok(broker.brokerConfigs?.cluster.some(([name, value]) => name === 'log.retention.ms' && value === '1000'));
   });
 
-  it('publishes changes of very many partitions in a turn of their own', () => {
+  it('defers a change to very many partitions to a separate turn', () => {
     const deferred: (() => void)[] = [];
     const fixture = new Fixture(1, (run) => deferred.push(run));
     fixture.publisher.start();

@@ -87,7 +87,7 @@ test('a batch that is too large to correct safely is reported, unless it may be 
   assert.equal((await corrected(segment, withFlip(1))).warnings, 0);
 });
 
-test('no flipped bit changes an ID in meta.properties, but an operator can', () => {
+test('a flipped bit never changes an ID in meta.properties, but manual edits are accepted', () => {
   const bytes = intact['meta.properties']!.slice();
   const { clusterId, directoryId } = decodeMetaProperties(bytes);
   const outcome = (): string => {
@@ -106,7 +106,7 @@ test('no flipped bit changes an ID in meta.properties, but an operator can', () 
   assert.deepEqual(decodeMetaProperties(Buffer.from(edited)), { clusterId: 'another', nodeId: 3, directoryId });
 });
 
-test('an edit of meta.properties that looks like a flipped bit is accepted without the checksum line', () => {
+test('a one-bit edit of meta.properties is accepted only after the checksum line is removed', () => {
   const properties = { ...decodeMetaProperties(intact['meta.properties']!), clusterId: 'cluster-2' };
   const written = Buffer.from(encodeMetaProperties(properties, 0)).toString().replaceAll('\n', '\r\n');
   assert.deepEqual(decodeMetaProperties(Buffer.from(written)), properties);

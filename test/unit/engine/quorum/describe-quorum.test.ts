@@ -15,14 +15,14 @@ function requestFor(topicName: string, version = 2): Uint8Array {
   return writer.toBytes().slice();
 }
 
-test('a request that cannot be read, or whose topic cannot be echoed, gets no response', async () => {
+test('a request gets no response if it is malformed or its topic name cannot be re-encoded', async () => {
   assert.equal(await describeQuorumApi(log, 2, Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x07)), null);
   const broken = requestFor('x'.repeat(32_767));
   broken[100] = 0xff;
   assert.equal(await describeQuorumApi(log, 2, broken), null);
 });
 
-test('other topics are unknown, and a node that does not lead says so', async () => {
+test('other topics return UNKNOWN_TOPIC_OR_PARTITION, and a non-leader returns NOT_LEADER_OR_FOLLOWER', async () => {
   const unknown = decodeDescribeQuorumResponse(new Reader((await describeQuorumApi(log, 2, requestFor('t')))!), 2);
   assert.equal(unknown.topics[0]!.partitions[0]!.errorCode, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
   const own = await describeQuorumApi(log, 2, requestFor('__cluster_metadata'));

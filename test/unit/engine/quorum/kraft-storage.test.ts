@@ -90,7 +90,7 @@ test('formatting with a pre-4.4 metadata version also writes bootstrap.checkpoin
   );
 });
 
-test('a formatted node leads with kraft.version 1, its voter in the log, and quorum-state of version 1', async () => {
+test('a node formatted with kraft.version 1 writes its voter record and a version 1 quorum-state file', async () => {
   const disk = new SimulatedDisk();
   const voter = testVoter();
   const quorum = { kind: 'initial-controllers', voters: [voter] } as const;
@@ -113,7 +113,7 @@ test('a formatted node leads with kraft.version 1, its voter in the log, and quo
   assert.equal(moved.driver.describeQuorum()?.nodes[0].listeners[0].host, 'elsewhere');
 });
 
-test('a directory added to a formatted node is adopted when it is claimed', async () => {
+test('a directory added to a formatted node is reported as new, and is not written until it is claimed', async () => {
   const directories = twoDirectories();
   const alone = { disks: [directories.metadata], metadata: directories.metadata };
   const formatted = await formatStorage(alone, standalone, environment);
@@ -145,7 +145,7 @@ test('after a crash at any step of formatting, the directories can be formatted 
   }
 });
 
-test('an unsynced format left by a killed process is synced before the next process continues', async () => {
+test('formatted files that a killed process left unsynced are synced at the next start', async () => {
   const formatted = twoDirectories();
   const { clusterId } = await formatStorage(formatted, standalone, environment);
   const properties = formatted.metadata.contents()['meta.properties']!;

@@ -29,7 +29,7 @@ async function failureWithTurnedBit(at: number): Promise<string> {
   return String(node.failures[0]);
 }
 
-test('a leader that reads corrupt records for a follower reports a metadata log failure instead of throwing', async () => {
+test('a leader reports a metadata log failure if it reads corrupt records for a follower', async () => {
   assert.match(await failureWithTurnedBit(firstRecordAt), /MetadataCorruptError: .*malformed/);
 });
 

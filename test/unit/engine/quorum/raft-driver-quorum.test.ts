@@ -108,7 +108,7 @@ function turnBitOfSnapshots(disks: readonly SimulatedDisk[], times: number): { l
   return turned;
 }
 
-test('three replicas agree, through lost leaders and a replica with an empty disk', async () => {
+test('three replicas converge after a leader is partitioned and a follower loses its disk', async () => {
   const quorum = new Quorum();
   for (const id of ids) await quorum.start(id);
   const first = await quorum.elected();

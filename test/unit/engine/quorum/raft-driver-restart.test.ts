@@ -69,7 +69,7 @@ test('a voter change is appended only after a new leader has finished reading it
   assert.deepEqual(node.failures, []);
 });
 
-test('requests that come while the snapshot is still being loaded are served after the start', async () => {
+test('requests that arrive while the snapshot is loading are served after startup', async () => {
   const { driver, failures } = await openNode(new SimulatedDisk(), { staticVoters });
   const responses: string[] = [];
   const { id, directoryId } = testVoter();

@@ -10,10 +10,10 @@ const voters = [testVoter()];
 const later: SimulatedDiskOptions = { defer: (_operation, run) => void setImmediate(run) };
 
 for (const [name, options] of [
-  ['at once', {}],
-  ['later', later],
+  ['synchronous', {}],
+  ['asynchronous', later],
 ] as const) {
-  test(`a single voter leads, appends, commits and recovers, completions ${name}`, async () => {
+  test(`a single voter leads, appends, commits and recovers with ${name} disk I/O`, async () => {
     const disk = new SimulatedDisk(options);
     const first = await openNode(disk, { staticVoters: voters });
     await first.driver.start();
@@ -126,7 +126,7 @@ test('records that do not fit a batch are refused, and nothing is written', asyn
   assert.equal(node.listener.overlay.length, 0);
 });
 
-test('a failed flush ends leadership and is reported once; what was not committed is dropped', async () => {
+test('a failed flush is reported once, ends leadership and drops uncommitted records', async () => {
   let isBroken = false;
   const fault: SimulatedDiskOptions['fault'] = ({ kind }) => (isBroken && kind === 'sync' ? { code: 'EIO' } : null);
   const node = await openNode(new SimulatedDisk({ fault }), { staticVoters: voters });
@@ -172,7 +172,7 @@ test('resigning drops uncommitted records, and the next epoch starts from the co
   assert.equal(node.listener.committedState.get('a'), '1');
 });
 
-test('the quorum is described', async () => {
+test('describeQuorum reports the leader, the high watermark and the voters', async () => {
   const node = await openNode(new SimulatedDisk(), { staticVoters: voters });
   assert.equal(node.driver.describeQuorum(), null);
   await node.driver.start();
@@ -207,7 +207,7 @@ test("quorum-state has Apache Kafka's format for static voters, plus a checksum"
   );
 });
 
-test('snapshots are written by size, and the next start begins with the newest', async () => {
+test('snapshots are triggered by log size, and a restart loads the latest snapshot', async () => {
   const disk = new SimulatedDisk(later);
   const snapshots = { maxBytesBetween: 2_000 };
   const node = await openNode(disk, { staticVoters: voters, snapshots });

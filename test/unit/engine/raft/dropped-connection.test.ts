@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('a follower whose connection drops learns at once that its leader is alive, and starts no election', () => {
+test('a follower does not start an election when its connection to a live leader drops', () => {
   const notes: string[] = [];
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], note: (line) => notes.push(line) });
   for (const node of cluster.nodes.values()) node.start();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './raft-cluster.ts';
 
-test('a restarted leader is elected by a voter that still knows it as the leader', () => {
+test('a restarted leader is re-elected by a voter that still considers it the leader', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2] });
   for (const node of cluster.nodes.values()) node.start();
   const leading = () => [...cluster.nodes.values()].find((node) => node.raft?.canAppend === true);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, voterOf } from './raft-cluster.ts';
 
-test('a removed leader that has the only copy of its removal record leads again until that is committed', () => {
+test('a removed leader with the only copy of its removal record is re-elected until the record is committed', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2], dynamic: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);
@@ -57,7 +57,7 @@ test('a removed voter that restarts without knowing that its removal is committe
   assert.equal(removed.highWatermark, leader.log.end().offset);
 });
 
-test('the fetch that commits the removal of the leader gets a response, even if it has no high watermark', () => {
+test("the fetch that commits the leader's removal gets a response, even from a follower before Fetch v18", () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true });
   // Before Fetch v18, the field is absent and decodes as its default.
   const highWatermark = Number(2n ** 63n - 1n);

@@ -5,7 +5,7 @@ import { defaultRaftTimings } from '../../../../engine/raft/types.ts';
 import { QuorumChecker } from './quorum-checker.ts';
 import { Cluster, seededRandom } from './raft-cluster.ts';
 
-test('a voter that came back with another disk is notified of the leader periodically, not continuously', () => {
+test('the leader rate-limits BeginQuorumEpoch requests to a voter whose disk was replaced', () => {
   const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], dynamic: true, bootstrap: true });
   for (const node of cluster.nodes.values()) node.start();
   cluster.advance(10_000);
@@ -95,7 +95,7 @@ function run(seed: number): number {
   return nodes.reduce((sum, { disks }) => sum + disks - 1, 0);
 }
 
-test('controllers whose disks are replaced one after the other join again, and nothing committed is lost', () => {
+test('controllers whose disks are replaced one by one rejoin without losing committed records', () => {
   const only = process.env.MILLRACE_SEED;
   const seeds = only === undefined ? Array.from({ length: 100 }, (_, index) => index + 1) : [Number(only)];
   let replaced = 0;

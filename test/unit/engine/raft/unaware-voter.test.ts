@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, voterOf } from './raft-cluster.ts';
 
-test('a voter that has not yet learned of its addition still votes for the leader that needs it', () => {
+test('a new voter grants its vote even before it has replicated the record that adds it', () => {
   const cluster = new Cluster({ seed: 1, voters: [1], spares: [2], dynamic: true });
   const [first, second] = [cluster.node(1), cluster.node(2)];
   first.start();

@@ -75,7 +75,7 @@ class Fixture {
 }
 
 describe('broker registration', () => {
-  it('registers controller and broker, and is unfenced once', () => {
+  it('registers as controller and broker, and reports unfencing once', () => {
     const fixture = new Fixture();
     fixture.registration.start();
     fixture.next(70).respond({ errorCode: 41 });
@@ -120,7 +120,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.asked, [], 'it was said');
   });
 
-  it('waits indefinitely for a controller, but only until the timeout for one that rejects it', () => {
+  it('waits indefinitely for an unreachable controller, but times out if the registration is rejected', () => {
     const fixture = new Fixture([directory1], true);
     fixture.registration.start();
     for (let minutes = 0; minutes < 10; minutes++) {
@@ -195,7 +195,7 @@ describe('broker registration', () => {
     assert.deepEqual(slow.events, ['unfenced', 'left']);
   });
 
-  it('waits longer for a controller that responds, but not forever', () => {
+  it('extends the controlled shutdown timeout, up to a limit, while the controller responds', () => {
     const fixture = new Fixture().running();
     fixture.registration.leave(1000, () => fixture.events.push('left'));
     fixture.clock.advance(0);
@@ -208,7 +208,7 @@ describe('broker registration', () => {
     assert.ok(fixture.clock.monotonicMs() - startMs > 1000);
   });
 
-  it('gives up if no controller accepts it in time', () => {
+  it('gives up if no controller accepts the registration in time', () => {
     const fixture = new Fixture();
     fixture.registration.start();
     fixture.next(70).respond({ errorCode: 0 });
@@ -312,7 +312,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.next(62).request.logDirs, []);
   });
 
-  it('an image without the broker that arrives while a heartbeat is in flight is handled after the response', () => {
+  it('defers re-registration until the heartbeat in flight has completed', () => {
     const fixture = new Fixture().running();
     fixture.clock.advance(2000);
     const heartbeat = fixture.next(63);
@@ -356,7 +356,7 @@ describe('broker registration', () => {
     assert.deepEqual(fixture.events, ['unfenced', 'left']);
   });
 
-  it('sends an older controller only what it supports', () => {
+  it('omits heartbeat fields that an older controller does not support', () => {
     const fixture = new Fixture();
     fixture.heartbeatVersion = 0;
     fixture.registration.start();

@@ -127,7 +127,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.sent, []);
   });
 
-  it('leaves an inactive controller, and resends in-flight requests to the leader in order', () => {
+  it('disconnects on NOT_CONTROLLER, and resends in-flight requests to the new leader in order', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.request(2);
@@ -150,7 +150,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 response 2 0', '2 response 2 0']);
   });
 
-  it('a connection that drops loses no request, and a late response on it is ignored', () => {
+  it('resends requests after a disconnect, and ignores late responses from the old connection', () => {
     const fixture = new Fixture();
     fixture.request(1);
     fixture.request(2);
@@ -201,7 +201,7 @@ describe('the channel to the active controller', () => {
     assert.ok(looks <= 1, 'no controller is looked for while no request is waiting');
   });
 
-  it('a controller that does not report its versions, or whose address is unknown, is retried', () => {
+  it("retries if the controller's address is unknown or ApiVersions fails", () => {
     const fixture = new Fixture();
     fixture.unknown.add(2);
     fixture.request(1);
@@ -241,7 +241,7 @@ describe('the channel to the active controller', () => {
     assert.deepEqual(fixture.outcomes, ['1 response 2 5', '2 response 2 6', '3 malformed']);
   });
 
-  it('a slow controller: a request that times out completes once, and no attempt exceeds the remaining time', () => {
+  it('completes a timed-out request once, and limits each attempt to the remaining time', () => {
     const fixture = new Fixture();
     fixture.request(1, { timeoutMs: 1000 });
     fixture.clock.advance(400);

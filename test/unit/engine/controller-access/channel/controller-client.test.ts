@@ -96,7 +96,7 @@ const topic = (name: string): object => ({
 });
 
 describe('the channels of a broker to the active controller', () => {
-  it('a client request reaches the controller of another node, and its response waits until this broker has the change', async () => {
+  it('the response to a forwarded request waits until this broker has published the change', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(2);
@@ -114,7 +114,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.deepEqual([created?.name, created?.errorCode], ['t', 0]);
   });
 
-  it('a client request gets a response even if this broker does not catch up', async () => {
+  it("a forwarded request gets a response even if this broker's metadata does not catch up", async () => {
     const cluster = new ChannelCluster([1]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -124,7 +124,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await sent.response()).topics[0]?.errorCode, 0);
   });
 
-  it("stuck shards on the controller's node delay its own clients, but no other node", async () => {
+  it("stuck shards on the controller's node delay only the clients of that node", async () => {
     const cluster = new ChannelCluster([1]);
     const [own, other] = [cluster.broker(1), cluster.broker(9)];
     cluster.elect(1);
@@ -161,7 +161,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.notEqual(next.image.committed.topicByName('t'), undefined);
   });
 
-  it('if the controller connection drops before the response, the retry finds that the topic exists, as in Apache Kafka', async () => {
+  it('a retry after a lost CreateTopics response gets TOPIC_ALREADY_EXISTS, as in Apache Kafka', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -177,7 +177,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.TOPIC_ALREADY_EXISTS);
   });
 
-  it('if this node leads, its own controller is asked without a connection', async () => {
+  it('the local controller is called directly while it is active', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(1);
     cluster.elect(1);
@@ -206,7 +206,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await sent.response()).topics[0]?.errorCode, errorCode.REQUEST_TIMED_OUT);
   });
 
-  it('DescribeQuorum is handled by the leader, and waits for no image', async () => {
+  it('DescribeQuorum is forwarded to the leader, and does not wait for the metadata image', async () => {
     const cluster = new ChannelCluster([1, 2]);
     const toController = cluster.broker(9);
     cluster.elect(2);
@@ -216,7 +216,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.equal((await sent.response()).topics[0]?.partitions[0]?.leaderId, 2);
   });
 
-  it("a request that cannot be read closes its client's connection and harms no other request", async () => {
+  it("a malformed request closes its client's connection without affecting other requests", async () => {
     const cluster = new ChannelCluster([1]);
     const toController = cluster.broker(9);
     cluster.elect(1);
@@ -248,7 +248,7 @@ describe('the channels of a broker to the active controller', () => {
       responded = true;
     });
     await cluster.settle();
-    // The controller holds both responses until its records are committed. The heartbeat's then arrives first.
+    // The controller holds both responses until its records are committed. The heartbeat response arrives first.
     log.commit();
     await cluster.until(() => responded, 0);
     assert.equal(slow.hasResponse, false);
@@ -267,7 +267,7 @@ describe('the channels of a broker to the active controller', () => {
     assert.deepEqual([again.errorCode, again.brokerEpoch], [0, epoch]);
   });
 
-  it("the broker's own request is sent unchanged, in its own version, or not at all", async () => {
+  it('a request from the broker itself is sent unchanged, and fails if its version is unsupported', async () => {
     const cluster = new ChannelCluster([1]);
     const toController = cluster.broker(9);
     cluster.elect(1);

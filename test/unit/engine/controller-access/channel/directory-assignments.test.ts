@@ -139,7 +139,7 @@ test('many assignments are split over several requests', async () => {
   assert.deepEqual(told, [...Array(count).keys()]);
 });
 
-test('a log that replaced a lost one is reported once it has records, or the partition has a leader (KAFKA-14139)', async () => {
+test("a lost log's replacement is reported once it has records or a leader exists (KAFKA-14139)", async () => {
   const fixture = new Fixture();
   const gone = 'W2oXNn0yT1uFbJmYtq3Zsw';
   const replaced = { ...placed, leader: -1, replicas: [1, 2], directories: [gone, unassigned] };
@@ -169,7 +169,7 @@ test('a log that replaced a lost one is reported once it has records, or the par
   ]);
 });
 
-test('a replica whose log cannot be opened is reported as lost, before all others, and comes back when its log is open', async () => {
+test('a replica whose log cannot be opened is reported as lost first, and restored once it opens', async () => {
   const fixture = new Fixture();
   const { runtime } = fixture.broker.metadata;
   const rows = limits.rowsPerLook + 1;

@@ -168,7 +168,7 @@ describe('Envelope on the controller', () => {
     assert.deepEqual([response.errorCode, response.responseData], [errorCode.NOT_CONTROLLER, null]);
   });
 
-  it('does not read the response of an active controller, which may be very long', async () => {
+  it('does not scan the response for NOT_CONTROLLER while the controller is active', async () => {
     const fixture = new Fixture();
     fixture.controller.isActive = true;
     fixture.serve = (request) => {
@@ -198,7 +198,7 @@ describe('Envelope on the controller', () => {
     assert.deepEqual(fixture.failed, [error]);
   });
 
-  it('is refused to a sender without ClusterAction', async () => {
+  it('rejects a sender without the ClusterAction permission', async () => {
     const allows = (operation: string): boolean => operation !== 'ClusterAction';
     const authorizer = { accessOf: () => ({ allows }) } as unknown as Authorizer;
     const { response, served } = new Fixture().start(wrapInEnvelope(inner), authorizer);

@@ -52,7 +52,7 @@ test('two connections never share a buffer', () => {
   assert.ok(other.block!.bytes.subarray(other.start, other.end).every((byte) => byte === 2));
 });
 
-test('a connection without budget waits, and retries only when memory is released', () => {
+test('a connection waits when the memory budget is exhausted, and retries only when memory is released', () => {
   let turns = 0;
   const memory = new HeapIngress(100_000, () => {
     turns += 1;

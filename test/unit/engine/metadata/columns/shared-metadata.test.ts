@@ -60,7 +60,7 @@ function structuredCloneShared(writer: SharedMetadataWriter) {
   return structuredClone(writer.describe());
 }
 
-test('a topic is found by name, by bytes of a name, by id, and read back', () => {
+test('a topic can be looked up by name, name bytes or ID, and all its fields round-trip', () => {
   const { reader, create } = pair();
   const created = topic('orders', '{"retention.ms":"1"}');
   const directory = uuid();
@@ -108,7 +108,7 @@ test('a topic is found by name, by bytes of a name, by id, and read back', () =>
   assert.equal(partitions.leaderRecoveryState(second), 1);
 });
 
-test('changes of state, config and partition count are visible, and old bytes are reused only when allowed', () => {
+test('readers see state and config changes, and replaced bytes are reused only after they are reclaimed', () => {
   const { writer, reader, create, setConfig, update } = pair();
   const row = create(topic('a', 'x'), [state(1, { replicas: [1, 2, 3] })]);
   const usedBefore = writer.bytes.usedBytes;
@@ -128,7 +128,7 @@ test('changes of state, config and partition count are visible, and old bytes ar
   assert.equal(writer.bytes.usedBytes, usedBefore);
 });
 
-test('partitions added later keep the rows of the old ones', () => {
+test('adding partitions does not move the rows of existing partitions', () => {
   const { writer, reader, create, addPartitions } = pair();
   const row = create(topic('a'), [state(1), state(1)]);
   create(topic('between'), [state(9)]);
@@ -148,7 +148,7 @@ test('partitions added later keep the rows of the old ones', () => {
   );
 });
 
-test('a deleted topic is not found; its rows are reused only after the acknowledgement', () => {
+test('a deleted topic is not found, and its rows are reused only after the deletion is acknowledged', () => {
   const { writer, reader, create } = pair();
   const row = create(topic('gone'), [state(1), state(2)]);
   const partition = reader.topics.partitionRow(row, 0);
@@ -172,7 +172,7 @@ test('a deleted topic is not found; its rows are reused only after the acknowled
   assert.equal(reader.runtime.logDirectory(partition), -1);
 });
 
-test('writes need a reservation once there are readers', () => {
+test('a write that needs more than the reserved capacity throws once there are readers', () => {
   const { writer, reader, create } = pair();
   const before = create(topic('before'), [state(1)]);
   const tooMany = Array.from({ length: 20 }, (_, i) => state(i));
@@ -181,7 +181,7 @@ test('writes need a reservation once there are readers', () => {
   assert.equal(reader.topics.findByNameString('before'), before);
 });
 
-test('a row in a segment that the reader has not been given is not live, and not read', () => {
+test("a reader cannot read a row until it has received the row's memory segment", () => {
   const { writer, reader } = pair();
   const needs = new RequiredCapacity();
   needs.topics = 20;
@@ -283,7 +283,7 @@ test('the columns agree with a plain model under creations, deletions and growth
   }
 });
 
-test('a search for logs visits only their rows, and still finds them after a neighbouring row is reused', () => {
+test('iteration visits exactly the rows that have logs, even after a neighbouring row is reused', () => {
   const bounds = fc.nat(210);
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(199)), bounds, bounds, (partitions, first, end) => {

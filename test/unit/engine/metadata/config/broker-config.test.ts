@@ -118,7 +118,7 @@ test('the built-in node is a combined broker and controller that listens only lo
   assert.deepEqual(config.unknownKeys, []);
 });
 
-test('the shard limit is cores minus one, or num.io.threads, capped at the core count unless millrace.shards.max is set', () => {
+test('the shard limit is millrace.shards.max, else num.io.threads up to the core count, else cores minus one', () => {
   const unset = parseBrokerConfig(withPairs(''));
   assert.deepEqual(
     [1, 2, 4, 5, 16].map((cores) => shardCount(unset, cores)),
@@ -151,7 +151,7 @@ test('log.dirs overrides log.dir, and the metadata log defaults to the first dir
   assert.equal(parseBrokerConfig(withPairs('metadata.log.dir=/m')).metadataLogDir, '/m');
 });
 
-test('advertised listeners stand in for listeners, and controller listeners need not be advertised', () => {
+test('advertised.listeners overrides listeners, and controller listeners need not be advertised', () => {
   const config = parseBrokerConfig(
     withPairs(
       'listeners=PLAINTEXT://0.0.0.0:9092,CONTROLLER://0.0.0.0:9093 ; advertised.listeners=PLAINTEXT://h:19092',
@@ -189,7 +189,7 @@ test('IPv6 hosts are written in brackets', () => {
   assert.deepEqual(config.voters, [{ nodeId: 1, host: '::1', port: 9093 }]);
 });
 
-test('unknown keys are distinguished from keys without effect, and plugin keys are neither', () => {
+test('unknown keys and keys without effect get separate warnings, and plugin keys get none', () => {
   const config = parseBrokerConfig(
     withPairs(
       'no.such.key=1 ; num.network.threads=3 ; listener.name.plaintext.nothing=1 ; rsm.config.x=1 ; listener.name.plaintext.max.connections=5',

@@ -30,7 +30,7 @@ test('chosen ports appear in all addresses that had port 0, and nowhere else', (
   assert.deepEqual(portsOf(forwarded.listeners), [4001, 9193]);
 });
 
-test("an advertised port of 0 becomes the listener's port, even if that is fixed", () => {
+test("an advertised port of 0 is replaced by the listener's port, even if the listener has a fixed port", () => {
   const config = configWith({
     listeners: 'PLAINTEXT://127.0.0.1:9192,CONTROLLER://127.0.0.1:0',
     'advertised.listeners': 'PLAINTEXT://kafka.example:0',

@@ -135,7 +135,7 @@ for (const [label, dynamic] of [
   });
 }
 
-test('no response holds a secret, under whatever key it was set', () => {
+test('no response reveals a secret, whichever key it was set under', () => {
   const response = JSON.stringify(describeBroker(resolveBroker(fixed, altered), all));
   assert.ok(!response.includes('hush-hush') && !response.includes('not-shown'));
 });
@@ -154,7 +154,7 @@ test('keys, synonyms and documentation are returned as requested', () => {
   assert.equal(describeTopic(state, new Map(), { ...all, keys: [] }).length, 38 - 1);
 });
 
-test('schema checks, which Apache Kafka does not have, are described on topics that have them', () => {
+test('schema validation configs, which Apache Kafka lacks, are described only for topics that set them', () => {
   const state = resolveBroker(fixed, fresh);
   const key = 'confluent.value.schema.validation';
   const described = (overrides: ReadonlyMap<string, string>) =>

@@ -62,7 +62,7 @@ const tables: Readonly<Record<string, ConfigKeys>> = {
   group: groupKeys,
 };
 for (const [kind, keys] of Object.entries(tables)) {
-  test(`the source reads each ${kind} key that has an effect, and none that has no effect`, () => {
+  test(`a ${kind} key is marked as having an effect if and only if the source code reads it`, () => {
     const isRead = (name: string): boolean => isInSource(name) || behindOthers.has(name);
     const wrong = [...keys.values()].filter(({ name, hasEffect }) => isRead(name) !== hasEffect);
     assert.deepEqual(

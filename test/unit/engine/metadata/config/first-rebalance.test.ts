@@ -25,7 +25,7 @@ test('a development broker has no initial rebalance delay', () => {
   for (const [name, properties] of Object.entries(brokers)) assert.equal(delayMs(properties), 0, name);
 });
 
-test("a file that leaves the key out keeps Apache Kafka's three seconds", () => {
+test('group.initial.rebalance.delay.ms defaults to 3 seconds with a config file, as in Apache Kafka', () => {
   const own = new Map(example('server.properties'));
   own.delete('group.initial.rebalance.delay.ms');
   assert.equal(delayMs(own), 3000);

@@ -35,7 +35,7 @@ test('an invalid address is rejected', () => {
   }
 });
 
-test("Millrace's keys are validated, read-only and described if set, and similar keys are unknown", () => {
+test("Millrace's keys are validated, read-only and described if set, and misspelled ones are unknown", () => {
   assert.throws(() => parse({ 'millrace.metrics.topics.max': '-1' }), /Value must be at least 0/);
   assert.throws(() => parse({ 'millrace.metrics.partitions.max': 'x' }), /Not a number of type INT/);
   const config = parse({ [listener]: 'http://h:1', 'millrace.metrics.listner': 'x' });

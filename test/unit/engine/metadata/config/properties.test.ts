@@ -43,7 +43,7 @@ test('files are decoded as UTF-8 if valid, and as ISO-8859-1 otherwise', () => {
   }
 });
 
-test('a file means the same however it was saved', () => {
+test('a file parses the same regardless of BOM, line endings, whitespace, escapes and encoding', () => {
   const plain = 'log.dirs=/data/a,/data/b\nbroker.rack=münchen\n';
   const variants = {
     'byte order mark': `\ufeff${plain}`,
@@ -108,7 +108,7 @@ function encode(text: string): string {
   return [...text].map((one) => `${one.charCodeAt(0).toString(16).padStart(4, '0')}`).join('');
 }
 
-test('an override is a key and a value', () => {
+test('an override must have the form key=value', () => {
   assert.deepEqual(parseOverride('log.dirs=/a=b'), ['log.dirs', '/a=b']);
   assert.throws(() => parseOverride('log.dirs'), PropertiesError);
   assert.throws(() => parseOverride('=x'), PropertiesError);

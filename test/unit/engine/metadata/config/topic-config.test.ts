@@ -15,12 +15,12 @@ function broker(properties: Readonly<Record<string, string>>, dynamic: Readonly<
 const of = (properties: Readonly<Record<string, string>>, own: Readonly<Record<string, string>> = {}) =>
   topicConfig(new Map(Object.entries(own)), broker(properties).values);
 
-test('a topic without configs has the default configuration of a log', () => {
+test('a topic without overrides gets the default log config', () => {
   const config: TopicConfig = of({});
   for (const [key, value] of Object.entries(defaultLogConfig)) assert.equal(config[key as keyof LogConfig], value, key);
 });
 
-test("milliseconds override minutes and hours, and the topic's own value overrides all", () => {
+test('ms settings override minutes and hours, and topic configs override broker configs', () => {
   assert.equal(of({ 'log.retention.hours': '2' }).retentionMs, 7_200_000);
   assert.equal(of({ 'log.retention.hours': '2', 'log.retention.minutes': '3' }).retentionMs, 180_000);
   assert.equal(of({ 'log.retention.minutes': '3', 'log.retention.ms': '4' }).retentionMs, 4);
@@ -36,7 +36,7 @@ test('a dynamic value in milliseconds overrides the hours in the file', () => {
   assert.equal(topicConfig(new Map(), state.values).retentionMs, 77);
 });
 
-test('the values for "never" and "forever" are recognized', () => {
+test('a negative value or Long.MAX_VALUE means no limit', () => {
   assert.equal(of({ 'log.retention.hours': '-1' }).retentionMs, -1);
   assert.equal(of({ 'log.retention.ms': '-7' }).retentionMs, -1);
   assert.equal(of({}, { 'retention.ms': '9223372036854775807' }).retentionMs, -1);

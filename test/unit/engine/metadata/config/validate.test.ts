@@ -104,7 +104,7 @@ test('connection limits of one listener can be set for all brokers, as in Apache
   }
 });
 
-test('keys that are read only at start cannot be changed, and old values of them do not block other changes', () => {
+test('static keys cannot be changed dynamically, and their stored values do not block other changes', () => {
   const left = new Map([
     ['listener.security.protocol.map', 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,MORE:PLAINTEXT'],
     ['log.cleaner.threads', '1'],

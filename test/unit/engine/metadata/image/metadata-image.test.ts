@@ -171,7 +171,7 @@ describe('metadata image', () => {
     });
   });
 
-  it('never changes configs that a caller has read, whatever is written and committed later', () => {
+  it('never mutates a config map that it has returned to a caller', () => {
     const config = (value: string | null) => ({
       apiKey: recordKey.config,
       version: 0,
@@ -192,7 +192,7 @@ describe('metadata image', () => {
     assert.equal(image.committed.configs(4, '').size + image.written.configs(4, '').size, 0);
   });
 
-  it('preserves records that it does not fully interpret, and drops revoked ones', () => {
+  it('keeps ACL and quota records in snapshots until they are removed', () => {
     const acl = {
       id: 'kkaMJXXRSg282wqUKvZ73A',
       resourceType: 2,

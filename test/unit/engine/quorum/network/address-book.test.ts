@@ -24,7 +24,7 @@ function bookOf(voters: { now: readonly Voter[] }): AddressBook {
   });
 }
 
-test('voters resolve to their controller listener in the voter set, and bootstrap servers by their number', () => {
+test('voter IDs resolve to controller listeners, and negative IDs to bootstrap servers', () => {
   const book = bookOf({ now: [voter(1, 9001), voter(2, 9002)] });
   assert.deepEqual(book.addressOf(2), { name: 'CONTROLLER', host: 'host2', port: 9002 });
   assert.deepEqual(book.addressOf(-2), { host: 'a', port: 1 });
@@ -34,7 +34,7 @@ test('voters resolve to their controller listener in the voter set, and bootstra
   assert.deepEqual(book.endpointsOf(1), voter(1, 9001).endpoints);
 });
 
-test('a leader is at its last announced address until a newer voter set changes it; a removed one is still found', () => {
+test("a leader's announced address applies until a newer voter set changes it, even if the leader is removed", () => {
   const voters = { now: [voter(1, 9001), voter(2, 9002), voter(3, 9003)] };
   const book = bookOf(voters);
   book.learnAddress(2, { host: 'moved', port: 7 });

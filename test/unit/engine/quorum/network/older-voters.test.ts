@@ -109,7 +109,7 @@ test('a voter is elected by voters without pre-vote support', async () => {
   assert.deepEqual(new Set(others.asked), new Set(['1 in epoch 1']));
 });
 
-test('a voter without pre-vote support is not counted if it has become unreachable, or does not serve Vote', async () => {
+test('a voter without pre-vote support is not counted if it is unreachable or lacks the Vote API', async () => {
   const others = new OlderVoters();
   const outcomes: string[] = [];
   const network = networkTo(others, new SteppedClock(), {

@@ -13,7 +13,7 @@ function stage(log: PartitionLog): void {
   log.stage(batch, 0, batch.length);
 }
 
-test('a log that is retired during a write under flush.messages still calls its callbacks', async () => {
+test('write callbacks still run if the log is retired during a write with flush.messages set', async () => {
   const { disk, held } = holdingDisk(['write']);
   const log = await openTestLog(disk, logFixture(), { config: { flushMessages: 1 } });
   const first = appendTo(log);
@@ -33,7 +33,7 @@ test('a log that is retired during a write under flush.messages still calls its 
 });
 
 for (const failing of ['write', 'sync'] as const) {
-  test(`after a failed ${failing}, the callbacks queued for the next write are called, even if more arrive`, async () => {
+  test(`a failed ${failing} fails all queued appends, including those submitted after the failure`, async () => {
     let isFailing = false;
     const fault = ({ kind }: DiskOperation) => (isFailing && kind === failing ? ({ code: 'EIO' } as const) : null);
     const { disk, held } = holdingDisk(['write', 'truncate', 'sync'], { fault });

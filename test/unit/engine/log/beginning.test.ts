@@ -76,7 +76,7 @@ test("a log's initial state is written atomically across power failures", async 
   assert.ok(ends.has(0) && ends.has(100));
 });
 
-test('truncation to the local start keeps epochs and producers; truncation below it keeps the log start', async () => {
+test('truncation keeps epochs and producer state unless it goes below the local log start offset', async () => {
   const log = await begunLog();
   await appendTo(log, { partitionLeaderEpoch: 4 });
   await completed((done) => log.truncateTo(100, done));
@@ -85,7 +85,7 @@ test('truncation to the local start keeps epochs and producers; truncation below
   assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 2, 2], [], false]);
 });
 
-test('the log start moves within the tier, and to the local start when tiering ends', async () => {
+test('the log start offset can advance within the tier, and jumps to the local start if tiering ends', async () => {
   const log = await begunLog();
   log.deleteRecordsBefore(50);
   assert.deepEqual([offsetsOf(log), log.epochs], [[50, 100, 100], [{ epoch: 3, startOffset: 50 }]]);

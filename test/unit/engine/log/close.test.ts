@@ -11,7 +11,7 @@ import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/w
 import { RecordingDisk } from '../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-test('after a clean close a producer may retry its last five batches, even if they were interleaved with others', async () => {
+test("each producer's last five batches are still deduplicated after a clean close", async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture());
   for (let i = 0; i < 7; i++) {

@@ -52,7 +52,7 @@ function passesUpload(bytes: Uint8Array, nextOffset: number): boolean {
   return check.isAtBoundary;
 }
 
-test('every flipped bit of a segment is attributed to its batch, and stops uploads and mirrors', async () => {
+test('any flipped bit is attributed to its batch, and blocks uploading and mirroring', async () => {
   for (let bit = 0; bit < 8 * 5 * batchBytes; bit++) {
     const bytes = dense();
     bytes[bit >> 3]! ^= 1 << (bit & 7);
@@ -79,14 +79,14 @@ test('the corrupt ranges cover any overwritten part of a segment', async () => {
   }
 });
 
-test('a lowered base offset next to a corrupt batch does not narrow its range', async () => {
+test('a lowered base offset in the next batch does not narrow the reported corrupt range', async () => {
   const bytes = dense();
   bytes[2 * batchBytes - 1] = 1;
   bytes[2 * batchBytes + 7] = 3;
   assert.deepEqual(await rangesIn(bytes, 10), [[2, 6]]);
 });
 
-test('gaps, empty batches, large batches and old formats are healthy', async () => {
+test('offset gaps, empty batches, large batches and old formats are not reported as corrupt', async () => {
   const empty = emptyBatchFor({ firstOffset: 60, nextOffset: 70 }, 3, checksum);
   const old = [...(await oldRecords(0, 0, 20)), ...(await oldRecords(1, 20, 40))];
   const bytes = new Uint8Array(Buffer.concat([...old, batchAt(45), batchAt(50, 1_200_000), empty, batchAt(80)]));
@@ -113,7 +113,7 @@ async function logWithOffset(batch: number, lowByte: number) {
   return { corrupt, open: () => openTestLog(disk, logFixture(), { highWatermark: 20 }) };
 }
 
-test('a batch with a raised base offset is not served, not even alone', async () => {
+test('a batch whose base offset was corrupted upwards is never served, even in a single-batch read', async () => {
   const { corrupt, open } = await logWithOffset(2, 12);
   const log = await open();
   await corrupt();

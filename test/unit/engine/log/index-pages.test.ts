@@ -142,7 +142,7 @@ test('paged indexes stay exact through truncations, handoffs, restarts and power
   }
 });
 
-test('evicted pages do not hide readable bytes from the limits of a fetch', async () => {
+test('the byte count between two offsets is not underestimated when index pages are evicted', async () => {
   const log = await openTestLog(new SimulatedDisk(), fixtureWith(1), { config });
   await append(log, 5000);
   for (let from = 51; from < 4000; from += 500) {

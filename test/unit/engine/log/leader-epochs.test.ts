@@ -23,7 +23,7 @@ test('an epoch ends where the next one starts, and the latest ends at the log en
   );
 });
 
-test('an entry that contradicts a new one is dropped', () => {
+test('a new epoch removes entries with a later start offset', () => {
   const epochs = epochsOf([1, 0], [2, 10], [3, 20]);
   epochs.assign(4, 15);
   assert.deepEqual(epochs.entries(), [
@@ -33,7 +33,7 @@ test('an entry that contradicts a new one is dropped', () => {
   ]);
 });
 
-test('truncation works at both ends and keeps the epoch that holds the start', () => {
+test('entries can be truncated from either end, and the epoch at the log start offset is kept', () => {
   const epochs = epochsOf([1, 0], [2, 10], [3, 20]);
   epochs.truncateFromEnd(20);
   assert.equal(epochs.latestEpoch, 2);

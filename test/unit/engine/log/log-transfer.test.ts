@@ -43,7 +43,7 @@ test('every field of a log and of a segment is either transferred or deliberatel
   assert.deepEqual(Object.keys(segment).sort(), named({ ...segmentFields, ...segmentParts }, leftOutOfSegment));
 });
 
-test('a recovered log with unflushed sealed segments can be transferred, and its new owner flushes all of it', async () => {
+test('the new owner of a transferred log flushes the segments that recovery left unflushed', async () => {
   const config = { segmentBytes: 1000, indexIntervalBytes: 100 };
   const batchOf = (baseSequence: number) => ({ producerId: 7n, producerEpoch: 0, baseSequence, valueBytes: 200 });
   const first = new SimulatedDisk();

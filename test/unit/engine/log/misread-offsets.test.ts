@@ -72,7 +72,7 @@ async function recoveredWithFlip(files: Record<string, Uint8Array>, bit: number)
   return [log.logEndOffset, disk.contents()[firstLog]!.length / batchBytes];
 }
 
-test('a truncation that misreads a bit truncates at the right offset, or fails and removes nothing', async () => {
+test('a truncation that reads a flipped bit either succeeds correctly or fails without data loss', async () => {
   const kept = 3;
   let errors = 0;
   for (const { batch, bit, where } of bitsOf(placingBytes)) {
@@ -90,7 +90,7 @@ test('a truncation that misreads a bit truncates at the right offset, or fails a
   assert.ok(errors > 0);
 });
 
-test('recovery truncates before a batch whose base offset the next batch contradicts', async () => {
+test('recovery truncates before a batch whose base offset is inconsistent with the next batch', async () => {
   const files = (await filledLog()).inner.contents();
   for (const { batch, bit, where } of bitsOf(baseOffsetBytes, batches - 1)) {
     assert.deepEqual(await recoveredWithFlip(files, bit), [batch * count, batch], where);
@@ -131,7 +131,7 @@ test('a timestamp lookup fails on a corrupt batch instead of skipping the record
   }
 });
 
-test('a log opens in spite of a corrupt batch among its durable records, and warns of what it could not read', async () => {
+test('a log with a corrupt batch below the recovery point opens with warnings about epochs and producers', async () => {
   const config = { segmentBytes: 2 * batchBytes };
   const files = (await filledLog(offsetsOf(batches), { config })).inner.contents();
   flip(files[firstLog]!, (batchBytes + 8) * 8);

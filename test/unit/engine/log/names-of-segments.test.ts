@@ -77,7 +77,7 @@ test('a record acknowledged as durable survives a power failure, even the first 
   assert.equal((await crashed(() => false)).logEndOffset, log.logEndOffset);
 });
 
-test('a segment is scanned after a crash unless the directory entries of its indexes were synced', async () => {
+test('the recovery point passes a segment only after the directory entries of its indexes are synced', async () => {
   const isOfNames = ({ kind }: DiskOperation): boolean => kind === 'syncDirectory';
   const { log, held } = await heldLog(Number.POSITIVE_INFINITY, isOfNames);
   const sealedEnd = log.logEndOffset;

@@ -41,11 +41,11 @@ const second = (files: Readonly<Record<string, Uint8Array>>): string =>
   Object.keys(files).filter((name) => name.endsWith('.log'))[1]!;
 
 for (const [what, choices] of [
-  ['closed well', {}],
+  ['closed cleanly', {}],
   ['broken in the middle', { cleanShutdown: false }],
-  ['lost above its start', { cleanShutdown: false, logStartOffset: 1000 }],
+  ['left with a log start offset beyond its end', { cleanShutdown: false, logStartOffset: 1000 }],
 ] as const satisfies readonly (readonly [string, TestLogOptions])[]) {
-  test(`a log that was ${what} keeps its segment files open, and leaks none if any step of opening fails`, async () => {
+  test(`opening a log that was ${what} leaks no file handles, whichever step fails`, async () => {
     const whole = await filledFiles();
     const name = second(whole);
     const files = what === 'broken in the middle' ? { ...whole, [name]: whole[name]!.slice(0, -1) } : whole;

@@ -165,7 +165,7 @@ const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 25);
 const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
 
 for (const isDelayed of [false, true]) {
-  test(`random operations agree with a model, completions ${isDelayed ? 'later' : 'at once'}`, async () => {
+  test(`random operations match a model (${isDelayed ? 'asynchronous' : 'synchronous'} disk I/O)`, async () => {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       const run = new Run(seed, isDelayed);
       try {

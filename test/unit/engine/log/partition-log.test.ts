@@ -10,10 +10,10 @@ import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/world
 const later: SimulatedDiskOptions = { defer: (_operation, run) => void setImmediate(run) };
 
 for (const [name, options] of [
-  ['at once', {}],
-  ['later', later],
+  ['synchronous', {}],
+  ['asynchronous', later],
 ] as const) {
-  test(`batches are appended and read back, completions ${name}`, async () => {
+  test(`batches are appended and read back with ${name} disk I/O`, async () => {
     const fixture = logFixture();
     const disk = new SimulatedDisk(options);
     const log = await openTestLog(disk, fixture, { config: { segmentBytes: 2000 } });
@@ -43,7 +43,7 @@ for (const [name, options] of [
     assert.equal(await readFrom(log, log.logEndOffset + 1), 'out-of-range');
   });
 
-  test(`a log reopens at its previous end offset, completions ${name}`, async () => {
+  test(`a log reopens at its previous end offset with ${name} disk I/O`, async () => {
     const fixture = logFixture();
     const disk = new SimulatedDisk(options);
     const log = await openTestLog(disk, fixture, { config: { segmentBytes: 2000 } });
@@ -70,7 +70,7 @@ test('a read returns no batch at or above its upper bound', async () => {
   assert.deepEqual(await readFrom(log, 30, 1 << 20, 30), { bytes: new Uint8Array(0), nextOffset: 30 });
 });
 
-test('a segment that is truncated to nothing is indexed as a new one', async () => {
+test('a segment that is truncated to zero bytes is indexed like a new segment', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const config = { segmentBytes: 2000, indexIntervalBytes: 150 };

@@ -171,7 +171,7 @@ test('a snapshot holds the producer state at its start, regardless of changes du
   assert.equal(decodeProducerSnapshot(second.finish(checksum), checksum)!.get(9)?.lastSequence, 7);
 });
 
-test('producers expire unless they have an open transaction, and the longest-idle ones are evicted at the limit', () => {
+test('producers without an open transaction expire, and are evicted at the limit', () => {
   const producers = new Producers(16);
   producers.append({ baseSequence: 0, timestampMs: 1000 });
   producers.append({ producerId: 8n, isTransactional: true, baseSequence: 0, timestampMs: 1000 });

@@ -19,7 +19,7 @@ test('a producer with one batch takes at most 100 bytes, which its expiry frees'
   assert.equal(state.entries().heldBytes, 0);
 });
 
-test('rows and histories that span many chunks survive the removal of others', () => {
+test('producer state that spans many chunks stays intact when other producers expire', () => {
   const state = new ProducerState(100_000);
   const batchOf = (id: number, baseSequence: number) =>
     testBatch({
@@ -38,7 +38,7 @@ test('rows and histories that span many chunks survive the removal of others', (
   }
 });
 
-test("a partition's limit evicts no producer that may still retry", () => {
+test('the per-partition limit never evicts a producer that may still retry', () => {
   const budget = Object.assign(new ProducerBudget(), { idleSeconds: -300 });
   const state = new ProducerState(100, budget);
   addProducers(state, 0, 300);
@@ -88,7 +88,7 @@ test('the table agrees with a map through new epochs, evictions and handoffs', (
   assert.ok(budget.evictedCount > 1000);
 });
 
-test("a new producer is rejected only when the memory budget is exhausted, not by a partition's count", (t) => {
+test('a new producer is rejected only if the memory budget is exhausted, regardless of the producer count', (t) => {
   const budget = new ProducerBudget();
   const state = new ProducerState(100_000, budget);
   t.mock.getter(state, 'size', () => 999_999);

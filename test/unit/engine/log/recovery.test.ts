@@ -104,7 +104,7 @@ test('a batch that is larger than one read is verified in all its pieces, in eve
   }
 });
 
-test('a replica of a compacted log is complete after a crash, even if its topic is no longer compacted', async () => {
+test('recovery keeps the offset gaps of a compacted replica, even if the topic is no longer compacted', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config: { ...config, cleanupCompact: true } });
@@ -119,7 +119,7 @@ test('a replica of a compacted log is complete after a crash, even if its topic 
   assert.equal(again.logEndOffset, log.logEndOffset);
 });
 
-test('a power failure that loses the end of a segment, and the contents of the next, leaves no hole', async () => {
+test("recovery leaves no offset gap if a power failure loses a segment's tail and the whole next segment", async () => {
   const { fixture, files } = await filledLog();
   const [next, last] = logNames(files).reverse();
   const [lost] = splitBatches(files[last]).slice(-1);
@@ -141,7 +141,7 @@ test('segments below the recovery point are not scanned', async () => {
   assert.equal(log.logEndOffset, 30);
 });
 
-test('recovery holds no more than the indexes of a segment or two, however many there are', async () => {
+test('recovery keeps the indexes of at most two segments in memory', async () => {
   const { fixture, files } = await filledLog();
   const names = logNames(files);
   const written = new Set<string>();
@@ -201,9 +201,9 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
   }
 });
 
-test('a log does not start at its second segment after a power failure loses all unsynced data of the first', async () => {
+test('the log start offset survives a power failure before the first segment is synced', async () => {
   const fixture = logFixture();
-  // The flush after a roll begins with a snapshot, whose write never ends here.
+  // The flush after a roll first writes a producer snapshot. This disk never completes that write.
   const disk = new SimulatedDisk({ defer: ({ path }, run) => void (path.endsWith('.snapshot') || run()) });
   const log = await openTestLog(disk, fixture, { config });
   while (log.segmentCount < 2) await appendTo(log);
@@ -225,7 +225,7 @@ test('a corrupt snapshot or epoch file is rebuilt from the batches', async () =>
   assert.deepEqual(log.endOffsetFor(0), { epoch: 0, endOffset: 10 });
 });
 
-test('leftovers of deletions and cleanings are removed, and a complete swap is finished', async () => {
+test('temporary files from deletion and cleaning are removed, and an interrupted swap is completed', async () => {
   const { fixture, files } = await filledLog();
   const names = logNames(files);
   const extra = {
@@ -336,7 +336,7 @@ test("batches with a decreasing leader epoch are kept, and the resulting epochs 
   );
 });
 
-test('a gap between segments is kept unless this node is known to have written them', async () => {
+test('recovery keeps a gap between segments unless this node is known to have written the log', async () => {
   const files = {
     [firstLog]: testBatch({ baseOffset: 0, count: 100, partitionLeaderEpoch: 0 }),
     'topic-0/00000000000000000150.log': testBatch({ baseOffset: 150, count: 100, partitionLeaderEpoch: 0 }),
@@ -354,7 +354,7 @@ test('a gap between segments is kept unless this node is known to have written t
   assert.equal(batchBaseOffset(read.bytes, 0), 150);
 });
 
-test('a gap in a new log that this node created means a power failure, until the log is compacted', async () => {
+test('recovery truncates at a gap in a log that this node created, unless the log has been compacted', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config });

@@ -11,7 +11,7 @@ for (const [epoch, verdict] of [
   [3 + restoreEpochStep, 'ok'],
   [4, 'duplicate'],
 ] as const) {
-  test(`a producer's first batch from leader epoch 3 gets the verdict "${verdict}" if resent in epoch ${epoch}, also after a crash`, async () => {
+  test(`a first batch from leader epoch 3, resent in epoch ${epoch}, is "${verdict}" across a crash`, async () => {
     const disk = new SimulatedDisk();
     const log = await openTestLog(disk, logFixture());
     await appendTo(log, { ...producer, partitionLeaderEpoch: 3 });

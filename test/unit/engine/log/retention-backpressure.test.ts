@@ -49,7 +49,7 @@ test('retention by size keeps up with a producer that fills segments as fast as 
   assert.ok(deleted >= wanted - max, `${deleted} segments were deleted`);
 });
 
-test("retention waits for one large segment's flush, and the segments that it deletes are never flushed", async () => {
+test("retention waits for one large segment's flush, and then deletes segments without flushing them", async () => {
   const waiting: (() => void)[] = [];
   const flushed: string[] = [];
   let isSlow = false;

@@ -102,7 +102,7 @@ test('a reader continues at the log start offset while the earlier segments are 
   assert.ok((await deleting) > 1);
 });
 
-test('retention deletes the active segment too, beginning a new one at the log end', async () => {
+test('retention deletes an expired active segment, and rolls a new segment at the log end offset', async () => {
   const { disk, log } = await filledLog({ retentionMs: 1000 });
   log.setHighWatermark(30);
   await applyRetention(log, 2_000_000);
@@ -114,7 +114,7 @@ test('retention deletes the active segment too, beginning a new one at the log e
   assert.equal(await appendTo(log), 30);
 });
 
-test("records without a timestamp age from their segment's modification time, even after reopening", async () => {
+test("retention uses the segment's modification time if records have no timestamp", async () => {
   const fixture = logFixture();
   const { clock } = fixture;
   const disk = new SimulatedDisk({ wallMs: () => clock.nowMs });
@@ -260,7 +260,7 @@ test('a timestamp lookup decompresses a batch within limits, and falls back to i
   assert.equal((await lookUp(log, 2_000_015)).offset, 1);
 });
 
-test('segments roll on the age of their first batch, on a full index and on the offset range', async () => {
+test('a segment rolls on segment.ms, a full index, or a relative offset overflow', async () => {
   const byTime = await openTestLog(new SimulatedDisk(), logFixture(), { config: { segmentMs: 1000 } });
   for (const timestampMs of [5000, 6000, 6001, 7001, 7002]) await appendTo(byTime, { timestampMs });
   assert.equal(byTime.segmentCount, 3);

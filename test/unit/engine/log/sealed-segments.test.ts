@@ -31,7 +31,7 @@ const applyRetention = (log: PartitionLog, nowMs: number) =>
   promised<number>((done) => log.applyRetention(nowMs, done));
 const startsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset];
 
-test('segments are offered in order, except the active one and those with a pending record', async () => {
+test('segments are offered for upload in order, unless they are active or have a pending record', async () => {
   const log = await tieredLog(3);
   assert.deepEqual(log.sealedSegments().backlog, { segmentCount: 2, sealedBytes: 156, localOnlyBytes: 234 });
   assert.equal((await next(log))?.nextOffset, 1);
@@ -44,7 +44,7 @@ test('segments are offered in order, except the active one and those with a pend
   assert.equal(await next(log), null);
 });
 
-test('a segment waits for its open transaction, and a missing snapshot is rebuilt', async () => {
+test('an upload waits for open transactions, and rebuilds a missing producer snapshot', async () => {
   const disk = new SimulatedDisk();
   const log = await tieredLog(0, {}, disk);
   await appendTo(log, { ...producer, baseSequence: 0 });
@@ -71,7 +71,7 @@ test('a segment waits for its open transaction, and a missing snapshot is rebuil
   assert.equal((await next(log))!.transactionIndex!.length, 34);
 });
 
-test('a segment waits until it is old enough, or enough bytes follow it', async () => {
+test('a segment is not uploaded until the copy lag in time or bytes is reached', async () => {
   const log = await tieredLog(2, { copyLagMs: 1000, copyLagBytes: 100 });
   assert.equal(await next(log, thenMs + 999), null);
   assert.notEqual(await next(log, thenMs + 1000), null);
@@ -80,7 +80,7 @@ test('a segment waits until it is old enough, or enough bytes follow it', async 
   assert.notEqual(await next(log), null);
 });
 
-test('local retention deletes only what is in the tier, keeps the log start, and seals an old active segment', async () => {
+test('local retention deletes only uploaded segments, and rolls an expired active segment', async () => {
   const log = await tieredLog(3, { localRetentionMs: 10, retentionMs: 20 });
   assert.equal(await applyRetention(log, thenMs + 100), 0);
   log.setHighestTieredOffset(1);
@@ -93,7 +93,7 @@ test('local retention deletes only what is in the tier, keeps the log start, and
   assert.deepEqual(startsOf(log), [0, 3]);
 });
 
-test('local retention deletes by size, and deletes segments below the log start offset even if they were never uploaded', async () => {
+test('local retention deletes by size, and also deletes local-only segments below the log start offset', async () => {
   const log = await tieredLog(5, { localRetentionBytes: 200 });
   log.deleteRecordsBefore(1);
   assert.equal(await applyRetention(log, thenMs), 1);
@@ -102,7 +102,7 @@ test('local retention deletes by size, and deletes segments below the log start 
   assert.deepEqual(startsOf(log), [1, 2]);
 });
 
-test('with remote.log.copy.disable, local segments expire by retention.ms and the log start offset advances with them', async () => {
+test('with remote.log.copy.disable, retention.ms applies locally and advances the log start offset', async () => {
   const log = await tieredLog(3, { isCopyDisabled: true, localRetentionMs: 1, retentionMs: 20 });
   assert.equal(await applyRetention(log, thenMs + 20), 0);
   assert.equal(await applyRetention(log, thenMs + 21), 3);
@@ -137,7 +137,7 @@ for (const isTiered of [true, false]) {
   });
 }
 
-test('indexes over the load limit are offered in full, even after a restart', async (t) => {
+test('indexes over the load limit are offered for upload in full, even after a restart', async (t) => {
   t.mock.property(logLimits as { indexFileBytes: number }, 'indexFileBytes', 1000);
   const disk = new SimulatedDisk();
   const config = { segmentBytes: 3000 * 78, indexIntervalBytes: 0 };

@@ -84,7 +84,7 @@ async function filledLog(t: TestContext, config: Partial<LogConfig>, sizes: read
 }
 
 describe('records sent with sendfile', () => {
-  it('are complete batches below the bound, and at least half of what a read returns', async (t) => {
+  it('are whole batches below the upper bound, and cover at least half the bytes of a normal read', async (t) => {
     const random = new SeededRandom(7);
     const below = (bound: number) => random.below(bound);
     const sizes = Array.from({ length: 300 }, () => (below(4) === 0 ? below(60 * kib) : below(4 * kib)));
@@ -128,7 +128,7 @@ describe('records sent with sendfile', () => {
     assert.equal(endOf(bytes), 4);
   });
 
-  it('stay intact, and delay nothing, while their segment is deleted or their log is closed, retired or emptied', async (t) => {
+  it('stay intact during retention, close, deletion and full truncation, without delaying them', async (t) => {
     const stays = { same: true, wasTruncated: false };
     const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));
     assert.deepEqual(await pinnedWhile(t, { retentionMs: 1000 }, retention), stays);
@@ -147,7 +147,7 @@ describe('records sent with sendfile', () => {
     assert.ok(wasTruncated);
   });
 
-  it('fall back to a read if they are few, the index is too coarse, or they may not be cached', async (t) => {
+  it('fall back to a read if the range is small, the index is too sparse, or the data may not be cached', async (t) => {
     const few = await filledLog(t, {}, [10, 10]);
     assert.equal((await regionFrom(few, 0)).range, null);
     const coarse = await filledLog(t, { indexIntervalBytes: 1 << 30 }, new Array(300).fill(kib));

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
-test('the timestamp at an offset comes from the next data batch below the bound, across markers and segments', async () => {
+test('the timestamp at an offset comes from the next data batch, skipping markers', async () => {
   const random = new SeededRandom(40);
   const log = await openTestLog(new SimulatedDisk(), logFixture(), {
     config: { segmentBytes: 400, indexIntervalBytes: 100 },

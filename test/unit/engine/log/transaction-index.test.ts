@@ -35,7 +35,7 @@ test('the aborted transactions in an offset range are found without scanning the
   }
 });
 
-test('a segment is read however many transactions were aborted in it', async (t) => {
+test('all aborted transactions are found even if the transaction index exceeds the load limit', async (t) => {
   const limits: { indexFileBytes: number } = logLimits;
   const { indexFileBytes } = limits;
   t.after(() => {

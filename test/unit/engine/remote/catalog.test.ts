@@ -105,7 +105,7 @@ test('local segments beyond a gap in the tier are not deleted', () => {
   assert.deepEqual([0, 10, 20, 40].map(through), [9, 9, 29, 29]);
 });
 
-test("a segment's state never regresses, and repeated started and finished records take effect only as a pair", () => {
+test("a segment's state never regresses, and rewritten started and finished records apply only as a pair", () => {
   const only = segment(0, 9);
   const catalog = catalogOf([only]);
   const listed = () => catalog.of(partition)!.get(only.segmentId)!;

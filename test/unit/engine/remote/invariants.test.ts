@@ -27,7 +27,7 @@ test('a broker moves the state of a tiered segment only forward', () => {
   }
 });
 
-test('a broken invariant is not retried like a failure of the store', () => {
+test('an invariant violation is thrown instead of being retried like a storage failure', () => {
   const health = new TierHealth(new SteppedClock(), new MemoryLogger());
   assert.throws(() => health.failed('copy', new InvariantError('a bug')), InvariantError);
   assert.deepEqual(health.problems(), []);

@@ -39,7 +39,7 @@ async function atEveryCrashPoint(
   }
 }
 
-test('uploading loses nothing and leaves no orphan, wherever the thread dies', async () => {
+test('a crash at any step of an upload loses no data and leaves no orphaned object', async () => {
   const steps = await atEveryCrashPoint(
     () => new TierWorld(),
     (world) => world.seal(10, 2),
@@ -48,7 +48,7 @@ test('uploading loses nothing and leaves no orphan, wherever the thread dies', a
   assert.equal(steps, 2 * 2 * (5 + 2));
 });
 
-test('retention by size moves the log start first, wherever the thread dies', async () => {
+test('size-based retention advances the log start offset before deleting, even with a crash at any step', async () => {
   const steps = await atEveryCrashPoint(
     () => worldWith(3),
     (world) => Object.assign(world.rules, { retentionBytes: 10 * bytesPerOffset }),
@@ -58,7 +58,7 @@ test('retention by size moves the log start first, wherever the thread dies', as
 });
 
 for (const fate of ['deleted', 'disabled'] as const) {
-  test(`the segments of a topic that is ${fate} are deleted, wherever the thread dies`, async () => {
+  test(`the segments of a topic that is ${fate} are deleted, even with a crash at any step`, async () => {
     const steps = await atEveryCrashPoint(
       () => worldWith(2),
       (world) => Object.assign(world, { fate }),
@@ -135,14 +135,14 @@ test('time-based retention deletes expired segments, and the segment with the lo
   assert.deepEqual([world.ranges, world.logStartOffset], [['30-39'], 35]);
 });
 
-test('without delete in cleanup.policy nothing expires', async () => {
+test('remote segments never expire unless cleanup.policy includes delete', async () => {
   const world = await worldWith(2);
   Object.assign(world.rules, { retentionMs: 1, retentionBytes: 0, cleanupDelete: false });
   await world.run(3);
   assert.equal(world.segments.length, 2);
 });
 
-test('a follower deletes only local segments, and nothing is uploaded by followers or while uploads are disabled', async () => {
+test('only a leader with uploads enabled copies segments, and a follower deletes only local segments', async () => {
   const world = await worldWith(1);
   world.onDisk = [
     { baseOffset: 0, nextOffset: 4, sizeBytes: 4 * bytesPerOffset },
@@ -161,7 +161,7 @@ test('a follower deletes only local segments, and nothing is uploaded by followe
   assert.deepEqual(world.ranges, ['0-9', '4-13']);
 });
 
-test('after an unclean election the new history is uploaded, and the old one is deleted as the log start advances', async () => {
+test('after an unclean election, divergent segments are kept until the log start offset advances', async () => {
   const world = await worldWith(3);
   world.epochs.push({ epoch: 1, startOffset: 15 });
   Object.assign(world, { logEndOffset: 10, onDisk: [] });
@@ -173,7 +173,7 @@ test('after an unclean election the new history is uploaded, and the old one is 
   assert.deepEqual(world.ranges, ['10-17']);
 });
 
-test('a segment covered by another is deleted, and a log start offset below the tier is raised', async () => {
+test('a redundant segment is deleted, and a log start offset below the first segment is raised', async () => {
   const world = await worldWith(3);
   Object.assign(world, { logEndOffset: 10 });
   world.seal(25);
@@ -200,7 +200,7 @@ test('a leader that is deposed during an upload rolls it back', async () => {
 });
 
 for (const fault of ['full', 'forbidden', 'unreachable', 'lost-response', 'forget'] satisfies BucketFault[]) {
-  test(`a bucket with the fault ${fault} for five minutes causes five log lines and one record`, async () => {
+  test(`a five-minute bucket fault (${fault}) causes only five warnings and one metadata record`, async () => {
     const world = await worldWith(1);
     const recordCount = world.topic.partitions[0].values.length;
     world.bucket.fault = (call) => (call === 'put' ? fault : null);
@@ -254,7 +254,7 @@ test('a bucket that refuses to delete does not stop the uploads', async () => {
   world.assertNoLeftovers();
 });
 
-test('a borrowed segment leaves the catalog, and its objects stay', async () => {
+test('deleting a borrowed segment removes it from the catalog but keeps its objects', async () => {
   const world = await worldWith(1);
   const [own] = world.segments;
   const customMetadata = borrowedMetadata(own, world.store.prefix, 'local');
@@ -293,7 +293,7 @@ test('uploads respect their quota, even if it changes while they wait', async ()
   assert.equal(world.onDisk.length, 0);
 });
 
-test('a record that is not a valid event is skipped and reported', async () => {
+test('an invalid metadata record is skipped and reported', async () => {
   const world = await worldWith(1);
   await world.topic.append(0, [Uint8Array.of(1, 9, 0)]);
   world.seal(10);
@@ -302,7 +302,7 @@ test('a record that is not a valid event is skipped and reported', async () => {
   assert.match(world.tier.report().problems[0].message, /offset 2 of __remote_log_metadata-0 was skipped/);
 });
 
-test('even a few obsolete records are deleted after some minutes', async () => {
+test('obsolete metadata records are deleted after a few minutes, even if there are only a few', async () => {
   const world = await worldWith(0);
   const gone = encodeRemoteEvent({ ...(await worldWith(1)).segments[0], partition: 1, kind: 'partition', state: 2 });
   await world.topic.append(0, [gone, gone, gone]);
@@ -312,12 +312,12 @@ test('even a few obsolete records are deleted after some minutes', async () => {
   assert.deepEqual(world.topic.partitions[0], { startOffset: 3, values: [] });
 });
 
-test('the topic stays small although one segment never expires, and a new broker finds that segment', async () => {
+test('the remote log metadata topic stays small even if one segment never expires', async () => {
   const world = await worldWith(1);
   const [old] = world.segments;
   let longest = 0;
   for (let round = 0; round < 150; round++) {
-    // Other partitions come and go.
+    // Other partitions are created and deleted.
     const other = { ...old, partition: 1 + round };
     const [started, finished] = finishedEvents(other).map(encodeRemoteEvent);
     const gone = encodeRemoteEvent({ ...other, kind: 'partition', state: 2 });
@@ -340,7 +340,7 @@ const losses: Readonly<Record<string, readonly [from: number, to: number, missin
 };
 
 for (const [what, [from, to, missing]] of Object.entries(losses)) {
-  test(`when the segment list loses ${what}, the log start offset and objects are kept, and the loss is reported`, async () => {
+  test(`if the metadata topic loses ${what}, the loss is reported and no data is deleted`, async () => {
     const world = await worldWith(3);
     const keys = [...world.bucket.contents.keys()];
     world.kill();

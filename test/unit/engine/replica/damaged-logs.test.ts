@@ -44,7 +44,7 @@ function remove(cluster: ReplicaCluster, path: string): Promise<void> {
 const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in the middle': 2, 'its last segment': 5 };
 
 for (const [what, at] of Object.entries(removals)) {
-  test(`a sleeping leader that has lost ${what} rejects appends, and is re-replicated from the next leader`, async () => {
+  test(`a sleeping leader that lost ${what} rejects appends, and recovers from the next leader`, async () => {
     const cluster = await sleepingCluster(3);
     await remove(cluster, segmentsOn(cluster, 1)[at] ?? directory);
     assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
@@ -86,7 +86,7 @@ test('a replica that is reassigned away and back does not inherit the checkpoint
   );
 });
 
-test('the only replica stays offline after a loss, until a restart accepts it', async () => {
+test('a sole replica that lost segments stays offline until the broker restarts', async () => {
   const cluster = await sleepingCluster(1);
   for (const path of segmentsOn(cluster, 1).slice(-2)) await remove(cluster, path);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);

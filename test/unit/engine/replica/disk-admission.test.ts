@@ -19,7 +19,7 @@ function replicaOf(topic: string, freeMib: number): Partition {
   return { disk: { health }, identity: { topic }, leadership: { isr: [1, 2] } } as unknown as Partition;
 }
 
-test('the metadata of tiered storage and mirrors is written after followers have used their half of the reserve', () => {
+test('tiered storage and mirror metadata can use more of the disk reserve than other topics', () => {
   for (const topic of ['t', remoteMetadataTopic, mirrorStateTopic]) {
     const replica = replicaOf(topic, 127);
     assert.equal(diskRejectsBytes(replica, 100), topic === 't');
@@ -28,7 +28,7 @@ test('the metadata of tiered storage and mirrors is written after followers have
   }
 });
 
-test('coordinators use the reserve, but deliveries of delayed records do not', () => {
+test('coordinators may use the disk reserve, but deliveries of delayed records may not', () => {
   const isRejected = (marks: number, freeMib: number): boolean => {
     const batch = new BatchBuilder({ marks }).append(0, null, new Uint8Array(1), []).build(checksum);
     const append = new Append(batch, 0, batch.length, 1, { written: () => {}, completed: () => {} }, 0);
@@ -39,7 +39,7 @@ test('coordinators use the reserve, but deliveries of delayed records do not', (
   assert.deepEqual([isRejected(0, 1), isRejected(settles, 255), isRejected(settles, 400)], [false, true, false]);
 });
 
-test('a leader whose fsync is overdue accepts producers for as long as its writes complete', () => {
+test('a leader with a hung fsync accepts produce requests as long as its writes complete', () => {
   const replica = replicaOf('t', 1000);
   const health = replica.disk!.health!;
   health.setCondition(directoryCondition.hung);

@@ -220,7 +220,7 @@ test('an incremental fetch lists changed partitions, and forgets those that are 
   assert.equal(script.asked(), '5/3 -1');
 });
 
-test('a partition is removed from the session and re-added if a response may have gone to its earlier entry', () => {
+test('a replaced partition ignores the in-flight response, and is removed from the session and re-added', () => {
   const script = new Script();
   script.add(0);
   script.add(1);
@@ -235,7 +235,7 @@ test('a partition is removed from the session and re-added if a response may hav
   assert.deepEqual([script.asked(), script.maxWaitMs()], ['5/3', 500]);
 });
 
-test('a log whose directory has failed is not fetched any more, and nothing is requested if none is left', () => {
+test('a partition in a failed log directory is no longer fetched, and an empty fetcher sends no request', () => {
   const script = new Script();
   const logs = [script.add(0), script.add(1)];
   script.fetcher.changed();
@@ -248,7 +248,7 @@ test('a log whose directory has failed is not fetched any more, and nothing is r
   assert.equal(script.fetcher.size, 0);
 });
 
-test('a session that the leader does not know is restarted, and so is one whose request was lost', () => {
+test('a new fetch session starts after FETCH_SESSION_ID_NOT_FOUND or a lost request', () => {
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
@@ -262,7 +262,7 @@ test('a session that the leader does not know is restarted, and so is one whose 
   assert.equal(script.asked(), '6/0 0@10');
 });
 
-test("a log that diverges from its leader is truncated, and a longer one requests the leader's end and start offsets", () => {
+test("a follower truncates on a diverging epoch, and lists the leader's offsets on OFFSET_OUT_OF_RANGE", () => {
   const script = new Script();
   const log = script.add(0);
   script.fetcher.changed();
@@ -303,7 +303,7 @@ test('a partition that the leader rejects backs off, and the others continue', (
   assert.equal(script.asked(), '5/2 0@10');
 });
 
-test('a newly followed partition does not wait for the fetch of the others to end', () => {
+test('adding a partition interrupts the fetch in flight', () => {
   const script = new Script();
   script.add(0);
   script.fetcher.changed();
@@ -324,7 +324,7 @@ test('a log that no longer accepts appends is not fetched', () => {
   assert.equal(script.fetcher.size, 0);
 });
 
-test('a throttled partition that lags is left out while the quota is exceeded, and the others are not', () => {
+test('only throttled, out-of-sync partitions are omitted from fetches while the quota is exceeded', () => {
   const script = new Script();
   const log = script.add(0);
   log.isThrottled = true;

@@ -54,7 +54,7 @@ test("following in a new epoch waits for the previous epoch's truncation", async
   assert.deepEqual(events, ['begins at 1', 'truncated']);
 });
 
-test('a change that waits for the log is dropped when another fetcher takes over', async () => {
+test('a pending truncation is dropped when another fetcher takes over the partition', async () => {
   const { cluster, partition } = await durableFollower();
   const followed = new FollowedPartition(partition, partition.leaderEpoch, checksum);
   let outcome: string | undefined;
@@ -85,7 +85,7 @@ test('a log that has lost durable records opens only after the checkpoint file i
   assert.deepEqual(found, [2, 1]);
 });
 
-test('a log that is being truncated for one leader does not replicate from the next until that is done', async () => {
+test('fetching from a new leader waits until the truncation for the previous leader completes', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 5 });
   // Keep the real leader from interfering.
   cluster.network.cut('1', '2');
@@ -107,7 +107,7 @@ test('a log that is being truncated for one leader does not replicate from the n
   assert.equal(endOffset, 1);
 });
 
-test('the controller is notified of a log that cannot be truncated or opened while its directory works', async () => {
+test('a replica is marked unusable if its log cannot be truncated or opened in a healthy directory', async () => {
   const { cluster, partition } = await durableFollower();
   const { row } = partition.identity;
   const isUnusable = () => cluster.nodes.get(2)!.shards[0]!.replicas.metadata.runtime.isUnusable(row);

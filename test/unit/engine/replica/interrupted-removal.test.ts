@@ -46,7 +46,7 @@ test('a restarted shard removes the log of a replica that this node no longer ha
   assert.deepEqual([files(), runtime.logDirectory(row), shard.replicas.liveCount], [[], -1, 0]);
 });
 
-test('the records of a removed replica are not expected in a new log whose creation was interrupted', async () => {
+test('a re-added replica is not marked as damaged if the creation of its new log was interrupted', async () => {
   const { group, shard, runtime, row, open, publishLog } = await successor();
   publishLog();
   shard.replicas.remove({ ...identityOf(shard.metadata, row), topicDeleted: false });

@@ -25,7 +25,7 @@ test('a follower stops appending at a batch that is corrupt or has an unknown ep
   assert.equal(log.logEndOffset, 2);
 });
 
-test('a log that is truncated below its high watermark logs that first, and lowers the watermark (KAFKA-9491, KAFKA-14704, KAFKA-19474)', async () => {
+test('truncation below the high watermark is logged and lowers it (KAFKA-9491, KAFKA-14704, KAFKA-19474)', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
   cluster.kill(3);
@@ -63,7 +63,7 @@ test('a log that is truncated below its high watermark logs that first, and lowe
   assert.ok(said.includes(parts) && said.indexOf(parts) < said.indexOf(truncated), said.join('\n'));
 });
 
-test('a log is truncated by epochs: a restarted follower keeps records beyond its high watermark (KAFKA-7897)', async () => {
+test('a restarted follower truncates by leader epoch, not to its high watermark (KAFKA-7897)', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 2 })))?.errorCode, 0);
   for (const id of [2, 3]) cluster.kill(id);

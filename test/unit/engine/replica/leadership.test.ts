@@ -41,7 +41,7 @@ test('the high watermark does not wait for a replica that the controller has jus
   assert.equal(made.highWatermark(102, 101, 1, 30), 101, 'it is there after all, and about to join');
 });
 
-test('a replica joins the ISR when it has reached the high watermark and the epoch start offset, one request at a time', () => {
+test("a follower joins the ISR once it reaches both the high watermark and the leader epoch's start offset", () => {
   const made = leadership();
   assert.ok(made.fetched(3, 99, 0, 30, 120, 10));
   assert.equal(made.expansion(3, 90), null, 'it lacks records from before this epoch');
@@ -82,7 +82,7 @@ test('brokers that are fenced, or have registered again since their fetch, do no
   assert.equal(made.fetched(4, 110, 0, 40, 110, 30), false);
 });
 
-test('a follower that lags for too long leaves the ISR; a response applies only to its own request', () => {
+test('a lagging follower leaves the ISR, and a stale AlterPartition response is ignored', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 500));
   assert.equal(made.shrinking(100, 10 * lagMs), null, 'it has everything, and need not ask');
@@ -108,7 +108,7 @@ test('a follower that lags for too long leaves the ISR; a response applies only 
   assert.deepEqual(made.maximalIsr, [1]);
 });
 
-test('a follower that has reached the log end of its previous fetch counts as caught up at that time', () => {
+test('a follower that reaches the log end offset as of its previous fetch was caught up at that fetch', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 150, 1000));
   // More records have arrived since, but the follower has everything that existed at its last fetch.
@@ -129,7 +129,7 @@ test('follower state survives an epoch bump of the same leader, but not a leader
 test('follower state is reset if another node may have led in between, because followers may have truncated', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
-  // One image covers both later epochs; another node led in the sixth.
+  // One image covers both later epochs; another node was the leader in epoch 6.
   made.assign({ replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 7, partitionEpoch: 9 }, 100, 20);
   assert.equal(made.highWatermark(100, 50, 1, 20), 50);
   assert.ok(made.fetched(2, 60, 0, 20, 100, 30));
@@ -162,7 +162,7 @@ test('the low watermark is the minimum log start of live replicas, and unknown u
   assert.equal(leader.lowWatermark(50), 50);
 });
 
-test('a follower that the controller keeps rejecting is proposed less often, and holds back no commit', () => {
+test('ISR expansion backs off while the controller rejects it, without holding back the high watermark', () => {
   const made = leadership();
   let proposals = 0;
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 100) {

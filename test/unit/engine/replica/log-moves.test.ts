@@ -101,7 +101,7 @@ test('a log start offset inside a batch survives the move', async () => {
   assert.deepEqual([partition().log.logStartOffset, await batches()], [15, before]);
 });
 
-test("files in the future log's directory that are not a log of the partition are replaced", async () => {
+test('an existing future log directory is replaced if it does not belong to the partition', async () => {
   for (const text of ['version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAw', 'no metadata']) {
     const { cluster, partition, target, send, batches, begin, moved } = await start();
     await send(3);
@@ -117,7 +117,7 @@ test("files in the future log's directory that are not a log of the partition ar
   }
 });
 
-test('a corrupt batch pauses the move while the log keeps serving, and the move resumes once the batch is readable', async () => {
+test('a corrupt batch pauses the move until the batch is readable, without blocking appends', async () => {
   const { cluster, partition, source, send, batches, begin, moved, logged } = await start();
   await send(3);
   const before = await batches();
@@ -161,7 +161,7 @@ test('when the directory of the log fails, its future log is kept, and the move 
 });
 
 for (const shared of [0, 2]) {
-  test(`records that an unclean election truncates are truncated from the future log too (${shared} stay)`, async () => {
+  test(`truncation after an unclean election also applies to the future log (${shared} records remain)`, async () => {
     const { cluster, partition, send, batches, begin, moved } = await start({ nodes: 2, ...slowly });
     await send(shared);
     cluster.kill(2);

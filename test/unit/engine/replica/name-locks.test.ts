@@ -25,7 +25,7 @@ test('tasks with the same name run one at a time in order, without blocking othe
   assert.deepEqual(ran, ['a1', 'b1', 'a2', 'a3', 'a4']);
 });
 
-test('a task that releases at once lets the next one run', () => {
+test('a queued task runs when the previous task releases the lock synchronously', () => {
   const locks = new NameLocks();
   const ran: number[] = [];
   locks.run('a', (release) => {

@@ -33,7 +33,7 @@ function producers() {
   };
 }
 
-test('only later batches of the same producer and epoch wait for a refused one', () => {
+test('a rejected batch blocks only later batches of the same producer and epoch', () => {
   const { refuse, isHeldBack } = producers();
   for (const sequence of [10, 11, 12]) refuse(1, sequence);
   assert.deepEqual([isHeldBack(1, 11), isHeldBack(1, 12), isHeldBack(2, 11)], [true, true, false]);
@@ -45,14 +45,14 @@ test('only later batches of the same producer and epoch wait for a refused one',
   assert.equal(isHeldBack(1, 0), true, 'sequences begin again at 0');
 });
 
-test('a batch that the client abandons blocks no others, but one that it splits does', () => {
+test('later batches are blocked after MESSAGE_TOO_LARGE, but not after INVALID_RECORD', () => {
   const { refuse, isHeldBack } = producers();
   refuse(1, 0, errorCode.INVALID_RECORD);
   refuse(2, 0, errorCode.MESSAGE_TOO_LARGE);
   assert.deepEqual([isHeldBack(1, 1), isHeldBack(2, 1)], [false, true]);
 });
 
-test('a producer known to the log is checked only by the log', () => {
+test('batches are not held back for a producer whose state the log already has', () => {
   const { refuse, isHeldBack, learn } = producers();
   learn(1, 0);
   refuse(1, 1);
@@ -62,7 +62,7 @@ test('a producer known to the log is checked only by the log', () => {
   assert.equal(isHeldBack(2, 1), false);
 });
 
-test('refused producers are forgotten after a while, and the oldest first if there are many', () => {
+test('entries for rejected producers expire, and the oldest is evicted at the limit', () => {
   const { clock, refuse, isHeldBack } = producers();
   refuse(1, 0);
   clock.advance(refusedProducerLimits.rememberedMs);

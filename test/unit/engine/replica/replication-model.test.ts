@@ -260,7 +260,7 @@ async function runScenarios(directories: number): Promise<Scenario[]> {
   return lives;
 }
 
-test('no acknowledged record is lost, and logs agree, whatever happens to nodes and links', async () => {
+test('no acknowledged record is lost and logs converge under random node and network failures', async () => {
   await runScenarios(1);
 });
 

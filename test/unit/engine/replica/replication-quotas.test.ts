@@ -82,7 +82,7 @@ test('leader-throttled replication respects the rate, and delays no other partit
 test('follower-throttled replication respects the rate, and delays no other partition', () =>
   assertThrottled('follower'));
 
-test('a list of throttled replicas is read for one broker', () => {
+test('a throttled replicas list is parsed into the partitions of one broker', () => {
   assert.deepEqual(throttledPartitions(['0:1', '1:2', '12:1'], 1), new Set([0, 12]));
   assert.deepEqual(throttledPartitions(['0:1', ''], 2), new Set());
   assert.deepEqual(throttledPartitions([], 2), new Set());

@@ -41,7 +41,7 @@ test('a dead follower leaves the ISR, and rejoins once it has caught up', async 
   assert.equal(cluster.nodes.get(3)!.partition(clusterTopic, 0).log.highWatermark, 2);
 });
 
-test('all replicas of a killed node come back into the ISR, although retention overtakes their recovery', async () => {
+test('all replicas of a killed node rejoin the ISR, even if retention runs before their recovery', async () => {
   const properties = new Map([
     ['log.initial.task.delay.ms', '0'],
     ['log.retention.check.interval.ms', '1000'],
@@ -58,7 +58,7 @@ test('all replicas of a killed node come back into the ISR, although retention o
   await cluster.until(() => all.every((partition) => cluster.state(partition).isr.includes(3)), 'all are in sync');
 });
 
-test('produces do not wait for a replica whose directory has failed, and no leader re-adds it to the ISR', async () => {
+test('a replica in a failed directory leaves the ISR without delaying producers, and is not re-added', async () => {
   const cluster = await ReplicaCluster.start({ directories: 2, partitions: 4, shards: 1 });
   const all = [0, 1, 2, 3];
   const produceTo = async (partitions: readonly number[]): Promise<void> => {
@@ -91,7 +91,7 @@ test('produces do not wait for a replica whose directory has failed, and no lead
   await cluster.until(() => lost.every(isIn), 'they are in sync again');
 });
 
-test('added fetchers share the followed partitions, and all keep replicating', async () => {
+test('partitions are redistributed and keep replicating when num.replica.fetchers changes', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 8 });
   const connections: string[] = [];
   const produceToAll = async (): Promise<void> => {
@@ -228,7 +228,7 @@ test('a former leader truncates its unreplicated records when it returns as a fo
   }
 });
 
-test('a replica that is reassigned away loses its files, and is replicated from scratch when it comes back', async () => {
+test('a replica that is reassigned away is deleted, and replicates from scratch when it returns', async () => {
   const cluster = await ReplicaCluster.start();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   const topic = cluster.controller.topics[0]!;
@@ -246,7 +246,7 @@ test('a replica that is reassigned away loses its files, and is replicated from 
   assert.equal(log.logEndOffset, 6);
 });
 
-test('a leader that is removed while it writes fails its producers at once', async () => {
+test('a leader that is reassigned away during a write fails pending produce requests immediately', async () => {
   const cluster = await ReplicaCluster.start({ diskMs: 20 });
   const leader = cluster.nodes.get(1)!;
   const partition = leader.partition(clusterTopic, 0);
@@ -262,7 +262,7 @@ test('a leader that is removed while it writes fails its producers at once', asy
   assert.equal(code, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test("a follower whose log ends below the leader's log start offset restarts there", async () => {
+test("a follower that is behind the leader's log start offset resumes from that offset", async () => {
   const cluster = await ReplicaCluster.start({ properties: new Map([['replica.lag.time.max.ms', '2000']]) });
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 4 })))?.errorCode, 0);
   cluster.kill(3);
@@ -283,7 +283,7 @@ test("a follower whose log ends below the leader's log start offset restarts the
   }
 });
 
-test('records count as deleted when all live replicas have deleted them', async () => {
+test('DeleteRecords completes when all live replicas have advanced their log start offset', async () => {
   const cluster = await ReplicaCluster.start();
   for (let n = 0; n < 6; n++) await cluster.produceAndWait(1, 0, testBatch());
   await cluster.run(600);
@@ -300,7 +300,7 @@ test('records count as deleted when all live replicas have deleted them', async 
   for (const node of cluster.nodes.values()) {
     assert.equal(node.partition(clusterTopic, 0).log.logStartOffset, 3);
   }
-  // One replica is gone but not fenced yet, so its records still count.
+  // One replica is down but not fenced yet, so it still holds back the low watermark.
   cluster.kill(3);
   assert.deepEqual(await deleteBefore(5, 1500), [errorCode.REQUEST_TIMED_OUT, 3]);
   const before = cluster.clock.monotonicMs();
@@ -332,7 +332,7 @@ test('consumers fetch committed records from the follower in their rack when the
   assert.equal((await cluster.fetchAndWait(3, 0, 4, 'rack-3')).records?.length ?? 0, 0);
 });
 
-test('replica verification gets the end offset of each log, and consumers get it only from the leader', async () => {
+test('only a debugging consumer can get the end offset from a follower', async () => {
   const [consumer, comparer] = [-1, -2];
   const cluster = await ReplicaCluster.start({ nodes: 2 });
   cluster.controller.reassign(cluster.controller.topics[0]!, 1, [2]);

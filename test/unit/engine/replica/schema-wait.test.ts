@@ -56,7 +56,7 @@ function fixture() {
   return { ids, staged, refused, queue, push, pass };
 }
 
-test('a batch waits for its schema, and those after it keep their order', () => {
+test('a batch waits for its schema, and later batches stay in order behind it', () => {
   const { ids, staged, refused, queue, push, pass } = fixture();
   for (const id of [1, 2, 1]) push(id);
   assert.deepEqual([staged, queue.isIdle], [[1], false]);

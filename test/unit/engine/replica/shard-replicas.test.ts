@@ -6,7 +6,7 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 
 const partitions = 30;
 
-test('after a kill a few replicas of a directory are recovered at a time, and all replicate in the end', async () => {
+test('log recovery after a crash has limited concurrency, and all replicas rejoin the ISR', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions, diskMs: 2 });
   for (let partition = 0; partition < partitions; partition++) {
     assert.equal((await cluster.produceAndWait((partition % 2) + 1, partition, testBatch()))?.errorCode, 0);
@@ -29,7 +29,7 @@ test('after a kill a few replicas of a directory are recovered at a time, and al
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2);
 });
 
-test('a partition whose row is written while its shard reads it is led only in its own epoch', async () => {
+test("a metadata update during a row read never makes a replica the leader in another broker's epoch", async () => {
   const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 1 });
   const node = cluster.nodes.get(1)!;
   const { replicas } = node.shards[0]!;

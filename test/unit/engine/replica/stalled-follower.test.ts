@@ -128,7 +128,7 @@ test('other requests are served while more bytes than fit in memory wait for a f
   await assertAllCommitted(cluster, responses, load);
 });
 
-test('other requests are served while the requests waiting for a follower exceed the cross-shard in-flight limit', async () => {
+test('other requests are served while waiting produce requests exceed the cross-shard limit', async () => {
   const load = { producers: 8, requestsEach: 300, valueBytes: 10 };
   const { cluster, responses } = await stall(load, new Map([['queued.max.requests', '5000']]));
   await assertServes(cluster, 10);

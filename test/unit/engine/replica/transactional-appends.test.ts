@@ -71,7 +71,7 @@ function partition() {
   };
 }
 
-test('a batch begins a transaction only if it was verified since the last one ended', () => {
+test('a batch can start a transaction only if it was verified after the previous transaction ended', () => {
   const { write, end } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
   assert.equal(write(0, 0), errorCode.INVALID_TXN_STATE);
@@ -82,7 +82,7 @@ test('a batch begins a transaction only if it was verified since the last one en
   assert.equal(write(2 * size, 201), 0);
 });
 
-test('batches after one that could not be verified wait until it is retried', () => {
+test('after a failed verification, later batches are rejected until the failed batch is retried', () => {
   const { write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
   assert.equal(write(0, 0, errorCode.CONCURRENT_TRANSACTIONS), errorCode.CONCURRENT_TRANSACTIONS);
@@ -91,7 +91,7 @@ test('batches after one that could not be verified wait until it is retried', ()
   assert.equal(write(size, 102), 0);
 });
 
-test("batches verified before this node's re-election are verified again, unless their transaction is open in the log", () => {
+test('batches verified before a re-election are verified again unless their transaction is open', () => {
   const { target, write } = partition();
   const size = batchLastOffsetDelta(testBatch(), 0) + 1;
   target.markersKnownSinceMs = 300;

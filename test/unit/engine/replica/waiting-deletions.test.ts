@@ -15,7 +15,7 @@ function fixture() {
   return { clock, state, waiting, responses, add };
 }
 
-test('a deletion completes at once if every replica has applied it, otherwise when the last one has', () => {
+test('a deletion completes as soon as the low watermark reaches its offset', () => {
   const { state, waiting, responses, add } = fixture();
   state.low = 10;
   add('a', 10, 1000);
@@ -31,7 +31,7 @@ test('a deletion completes at once if every replica has applied it, otherwise wh
   assert.equal(waiting.isEmpty, true);
 });
 
-test('a wait that times out reports the initial low watermark', () => {
+test('a deletion that times out reports the initial low watermark', () => {
   const { clock, state, responses, add } = fixture();
   add('now', 5, 0);
   assert.deepEqual(responses, [`now ${errorCode.REQUEST_TIMED_OUT} 0`]);

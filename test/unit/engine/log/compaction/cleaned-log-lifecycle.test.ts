@@ -242,7 +242,7 @@ class LogScenario {
   }
 }
 
-test('a log that is compacted during appends, deletions, truncations and reopening keeps the newest record of each key', async () => {
+test('compaction keeps the newest record of each key under random concurrent operations', async () => {
   const first = Number(process.env.MILLRACE_SEED ?? 1);
   const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 40);
   for (let seed = first; seed < first + seeds; seed++) {

@@ -216,7 +216,7 @@ test('segments that retention deletes during a cleaning are skipped', async () =
   assert.deepEqual(strays(disk), []);
 });
 
-test('if retention deletes one segment of a merge, the others are cleaned in the next pass', async () => {
+test('if retention deletes a segment during a merge, the other segments are cleaned in the next pass', async () => {
   const { disk, fixture, log } = await filledLog({ cleanupDelete: true, retentionBytes: 100_000 });
   let isDeleted = false;
   const beforeReplace = async (): Promise<void> => {
@@ -234,7 +234,7 @@ test('if retention deletes one segment of a merge, the others are cleaned in the
   assert.deepEqual(strays(disk), []);
 });
 
-test('committed records survive when retention deletes an earlier aborted transaction of the same producer', async () => {
+test("committed records survive when retention deletes their producer's earlier aborted transaction", async () => {
   const changes = { cleanupDelete: true };
   const { disk: first, fixture, log: writer } = await filledLog(changes, {}, 0, 1);
   const producer = { producerId: 5n, producerEpoch: 0, partitionLeaderEpoch: 0, isTransactional: true };
@@ -311,7 +311,7 @@ test('a full disk ends the cleaning, and the log stays usable', async () => {
   assert.equal((await cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs)).status, 'cleaned');
 });
 
-test('a swap that fails halfway takes the directory offline, and is completed when the log is next opened', async () => {
+test('a failed segment swap takes the directory offline, and is completed when the log reopens', async () => {
   let renames = Number.POSITIVE_INFINITY;
   const fault: SimulatedDiskOptions['fault'] = ({ kind }) => {
     if (kind !== 'rename') return null;
@@ -334,7 +334,7 @@ test('a swap that fails halfway takes the directory offline, and is completed wh
   assert.deepEqual(strays(next), []);
 });
 
-test('leftovers of an interrupted cleaning do not lose the records of a later interrupted one', async () => {
+test('files left by an interrupted cleaning cause no data loss when a later cleaning is also interrupted', async () => {
   const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) =>
     kind === 'rename' && path.endsWith('.log.swap') && Number(path.slice(-29, -9)) >= 60 ? { code: 'EIO' } : null;
   const { disk, fixture, log } = await filledLog({}, { fault });
@@ -349,7 +349,7 @@ test('leftovers of an interrupted cleaning do not lose the records of a later in
   assert.equal(newest.length, 60);
 });
 
-test('only durable, sealed segments without an open transaction are cleaned, and only when there is enough to do', async () => {
+test('a cleaning is due only for a dirty log, and stops before the active segment and open transactions', async () => {
   const { disk, fixture, log } = await filledLog();
   const first = await planOf(log, fixture.clock.nowMs);
   assert.equal(first.dirtyRatio, 1);

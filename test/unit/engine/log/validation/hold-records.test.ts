@@ -42,7 +42,7 @@ test('a batch without delayed records is stored unchanged', async () => {
 });
 
 for (const [name, codec] of Object.entries(compressionCodec)) {
-  test(`delayed records get a mark and a due time, and the producer's fields are kept: ${name}`, async () => {
+  test(`delayed records get a mark and a due time, and keep their producer ID and sequence: ${name}`, async () => {
     const producer = { producerId: 7n, producerEpoch: 3, baseSequence: 40, isTransactional: true };
     const records: SampleRecord[] = [
       { value: 'plain', headers: [['x', null]] },
@@ -85,7 +85,7 @@ test('invalid time headers and delays beyond the limit are rejected with record 
   assert.equal((await accept(delayedBatch(records, nowMs), { delays: undefined })).replacement, null);
 });
 
-test('producers cannot set the delay marks, and a batch that decompresses to more than a segment is rejected', async () => {
+test('forged delay marks and batches that decompress to more than a segment are rejected', async () => {
   for (const marks of [batchAttributes.hides, batchAttributes.settles]) {
     const forged = delayedBatch([{ value: 'a' }], nowMs, { marks });
     assert.equal((await accept(forged, { delays: undefined })).errorCode, errorCode.INVALID_RECORD);
@@ -97,7 +97,7 @@ test('producers cannot set the delay marks, and a batch that decompresses to mor
   assert.equal((await accept(small, { segmentBytes: 5000 })).errorCode, errorCode.MESSAGE_TOO_LARGE);
 });
 
-test('a retry topic counts failures, keeps the first origin and the last message, and ends with a dead letter', async () => {
+test('a retry topic backs off by delivery count, and dead-letters the record after the last retry', async () => {
   const retry = async (headers: NonNullable<SampleRecord['headers']>, deadLetterTopic = 'dlq.a') => {
     const rules = { ...delays, retries: { pausesMs: [100, 2000], deadLetterTopic } };
     const { marks, records } = await accept(delayedBatch([{ value: 'v', headers }], nowMs), { delays: rules });
@@ -119,7 +119,7 @@ test('a retry topic counts failures, keeps the first origin and the last message
   assert.deepEqual(await retry([count('9'), ['millrace.retry.now', 'true']]), waits(0, ''));
 });
 
-test('the maximum failure count does not turn a batch into an ordinary one', async () => {
+test('a batch keeps its delay mark if a record has the largest possible delivery count', async () => {
   const rules = { ...delays, retries: { pausesMs: [100], deadLetterTopic: 'dlq.a' } };
   const headers = [['__dlq.errors.delivery.count', '9'.repeat(15)] as const];
   const batch = delayedBatch([{ value: 'dead', headers }, { value: 'waits' }], nowMs);
@@ -127,7 +127,7 @@ test('the maximum failure count does not turn a batch into an ordinary one', asy
   assert.deepEqual([marks, hasDelayMark(stored, 0)], [[recordMark.dead, recordMark.waiting], true]);
 });
 
-test('a negative delay is due at once, and a future time in seconds is refused', async () => {
+test('a negative delay is due immediately, and a future delivery time given in seconds is rejected', async () => {
   const overdue = await accept(delayedBatch([{ value: 'a', afterMs: -250 }], nowMs));
   assert.deepEqual([overdue.status, overdue.heldCount], ['ok', 0]);
   const { recordErrors } = await accept(delayedBatch([{ value: 'a', headers: [at(nowMs / 1000 + 30)] }], nowMs));

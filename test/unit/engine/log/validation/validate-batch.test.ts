@@ -25,7 +25,7 @@ const nowMs = 1_700_000_100_000;
 const anyTime = validationConfig({ timestampAfterMaxMs: 2 ** 63, maxMessageBytes: 10_000_000 });
 const codecs = [compressionCodec.gzip, compressionCodec.snappy, compressionCodec.lz4, compressionCodec.zstd] as const;
 
-test('every batch from the builder is accepted, with the correct extremes', () => {
+test('every batch from the builder is accepted, with the correct record count, size and max timestamp', () => {
   fc.assert(
     fc.property(sampleRecords, (records) => {
       const batch = builderWith(records).build(checksum);
@@ -85,7 +85,7 @@ describe('timestamps', () => {
     return validateBatch(batch, 0, batch.length, config, checksum, nowMs, out);
   };
 
-  test('the range includes its ends', () => {
+  test('the allowed timestamp range is inclusive at both ends', () => {
     assert.equal(at(nowMs - 1000), 'ok');
     assert.equal(at(nowMs - 1001), 'rejected');
     assert.equal(at(nowMs + 500), 'ok');

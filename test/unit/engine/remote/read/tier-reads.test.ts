@@ -13,7 +13,7 @@ function batches(from: number, count: number, batch: TestBatch = {}): Uint8Array
   return Array.from({ length: count }, (_, at) => testBatch({ ...batch, baseOffset: from + at }));
 }
 
-test('a read that outlasts its fetch continues, and the next fetch finds the page', async () => {
+test('a remote read continues after its fetch times out, and the next fetch uses the result', async () => {
   const stage = new TierFixture();
   await stage.addSegment(batches(0, 5));
   const partition = await stage.partition();
@@ -47,7 +47,7 @@ test('a sequential reader gets read-ahead, across segments; a single read does n
   }
 });
 
-test('many partitions get their pages in turn, within the memory of a shard', async () => {
+test("partitions take turns loading pages, within the shard's memory limit", async () => {
   const stage = new TierFixture();
   await stage.addSegment(batches(0, 8, { valueBytes: 1_000_000 }));
   const partitions = await Promise.all(Array.from({ length: 8 }, () => stage.partition()));
@@ -92,7 +92,7 @@ test('aborted transactions are found in later segments, and only overlapping one
   assert.deepEqual(partOf(page, 2, mib, true).aborted, [long]);
 });
 
-test('a page skips compacted offsets, and an offset without a segment is out of range only if it was deleted', async () => {
+test('reads skip compacted offsets, and only deleted offsets return OFFSET_OUT_OF_RANGE', async () => {
   const stage = new TierFixture();
   await stage.addSegment(batches(13, 2), { covers: [10, 19] });
   const partition = await stage.partition();
@@ -104,7 +104,7 @@ test('a page skips compacted offsets, and an offset without a segment is out of 
   assert.equal(await stage.fetch(partition, 9), errorCode.OFFSET_OUT_OF_RANGE);
 });
 
-test('the fetch quota holds reads back without an error', async () => {
+test('the remote fetch quota delays reads without returning an error', async () => {
   const stage = new TierFixture({ 'remote.log.manager.fetch.max.bytes.per.second': '1000' });
   for (const from of [0, 1]) await stage.addSegment(batches(from, 1, { valueBytes: 41_000 }));
   const partition = await stage.partition();
@@ -114,7 +114,7 @@ test('the fetch quota holds reads back without an error', async () => {
   assert.equal((await stage.take(partition, 1, { waitMs: 4000 })).upTo, 2);
 });
 
-test('reads beyond the limits of the node wait, and a lookup ends at its timeout', async () => {
+test("remote reads over the node's limits are queued, and a queued offset lookup times out", async () => {
   const stage = new TierFixture({ 'remote.log.reader.threads': '1', 'remote.log.reader.max.pending.tasks': '1' });
   for (const from of [0, 1, 2]) await stage.addSegment(batches(from, 1));
   const partition = await stage.partition();
@@ -131,7 +131,7 @@ test('reads beyond the limits of the node wait, and a lookup ends at its timeout
   assert.deepEqual(responses, [errorCode.REQUEST_TIMED_OUT]);
 });
 
-test('a replica that knows only the leader epochs on its disk finds its records in the tier', async () => {
+test('a replica reads tiered records even if it knows only the leader epochs of its local log', async () => {
   for (const epoch of [null, 0, 3]) {
     const stage = new TierFixture();
     for (const from of [0, 5]) await stage.addSegment(batches(from, 5, { timestampMs: 1 }));

@@ -56,13 +56,13 @@ function dueAfter(batches: readonly Uint8Array[], fromOffset = 0): number[] {
   return straight!;
 }
 
-test('delayed records are ordered by due time and offset, and wait until their copy is in the log', () => {
+test('delayed records are ordered by due time and offset, and stay pending until their copy is appended', () => {
   assert.deepEqual(dueAfter([held(0, [30, null, 10]), held(3, [10, 20])]), [2, 3, 4, 0]);
   assert.deepEqual(dueAfter([held(0, [30, null, 10]), held(3, [10, 20]), copyOf(5, 3)]), [2, 4, 0]);
   assert.deepEqual(dueAfter([held(0, [30, 20, 10])], 1), [2, 1]);
 });
 
-test('records of a transaction wait for its commit, and hold up no others', () => {
+test('delayed records in a transaction wait for its commit, without blocking other records', () => {
   const open = [held(0, [1], of(7n)), held(1, [2], of(2n ** 62n)), held(2, [3]), held(3, [4], of(7n))];
   assert.deepEqual(dueAfter(open), [2]);
   assert.deepEqual(dueAfter([...open, marker(4, 7n, 'commit')]), [0, 2, 3]);
@@ -70,13 +70,13 @@ test('records of a transaction wait for its commit, and hold up no others', () =
   assert.deepEqual(dueAfter([...open, ...again]), [1, 2, 5]);
 });
 
-test('no record before a compaction gap is still waiting', () => {
+test('delayed records before a compaction gap count as already delivered', () => {
   assert.deepEqual(dueAfter([held(0, [1]), held(2, [2])]), [2]);
   const thinned = new BatchBuilder({ baseOffset: 1 }).append(1, null, null, [], 1).build(checksum);
   assert.deepEqual(dueAfter([held(0, [1]), thinned, held(3, [2])]), [3]);
 });
 
-test('replicas and consumers detect a corrupt batch, and a corrupt checkpoint is detected too', () => {
+test('corruption is detected in delayed batches and in the delay checkpoint', () => {
   const batch = held(0, [1, null]);
   batch[batch.length - 2]! ^= 1;
   assert.equal(new DelayState(0).replay(batch, 0, checksum), -1);
@@ -90,7 +90,7 @@ test('replicas and consumers detect a corrupt batch, and a corrupt checkpoint is
   }
 });
 
-test('from any offset and with any fetch size, a consumer gets the plain records and reaches the end', () => {
+test('a consumer gets every non-delayed record and reaches the log end, for any offset and fetch size', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
     const log: { readonly bytes: Uint8Array; readonly end: number }[] = [];

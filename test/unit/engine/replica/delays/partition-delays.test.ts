@@ -97,7 +97,7 @@ test("if the leader dies around a record's due time, the next leader delivers it
   }
 });
 
-test('after an unclean election, a replica drops the delayed records that it truncated and tracks the new ones', async () => {
+test('truncation after an unclean election also drops the truncated delayed records', async () => {
   const { cluster, send, values, partition } = await start({}, { nodes: 2 });
   const topic = cluster.controller.topics[0]!;
   await send([{ value: 'kept', afterMs: 5000 }]);
@@ -162,7 +162,7 @@ test('retention stops at a delayed record on all replicas, and resumes after its
   assert.equal((await values()).at(-1), 'kept');
 });
 
-test('DeleteRecords cancels the delayed records before its offset, so they no longer count towards the limit', async () => {
+test('DeleteRecords cancels earlier delayed records, so they no longer count towards the limit', async () => {
   const { cluster, send, values, partition } = await start({ 'millrace.delayed.max.records': '3' }, { nodes: 1 });
   const waits = (value: string): SampleRecord => ({ value, afterMs: 200 });
   assert.equal((await send(['a', 'b', 'c'].map(waits))).errorCode, 0);
@@ -175,7 +175,7 @@ test('DeleteRecords cancels the delayed records before its offset, so they no lo
   assert.deepEqual(await values(), ['plain', 'c', 'd']);
 });
 
-test('compaction keeps a delayed record, and a follower that misses its copy does not deliver it again', async () => {
+test('compaction keeps pending delayed records, and a new leader does not deliver them again', async () => {
   const configs = {
     'internal.segment.bytes': '1000',
     'cleanup.policy': 'compact',
@@ -203,7 +203,7 @@ test('compaction keeps a delayed record, and a follower that misses its copy doe
   assert.deepEqual([partition().role, ofKey.at(-1), ofKey.includes('stale')], ['leader', 'newest', false]);
 });
 
-test('after the config is removed, delayed records are still delivered once, even by a new replica, and new ones are not delayed', async () => {
+test('disabling delayed delivery affects only new records, and pending records are still delivered once', async () => {
   const { cluster, topicConfigs, send, values, files, partition } = await start({}, { nodes: 2 });
   cluster.kill(2);
   cluster.fence(2);
@@ -269,7 +269,7 @@ test('a topic without the config has no delay state', async () => {
 });
 
 for (const hasKey of [false, true]) {
-  test(`batches whose delay bits an old producer set are served unchanged, ${hasKey ? 'with' : 'without'} the config`, async () => {
+  test(`old batches with delay bits are served unchanged ${hasKey ? 'with' : 'without'} the config`, async () => {
     const { cluster, send, partition } = await start({ 'millrace.delayed.delivery': String(hasKey) }, { nodes: 2 });
     const { log } = partition();
     const stored: Uint8Array[] = [];

@@ -47,7 +47,7 @@ async function produce(cluster: ReplicaCluster, to: number, count = 1, index = 0
   return produced?.baseOffset;
 }
 
-test('a first record wakes its partition and no other, and waits for no fetch to end', async () => {
+test('the first record wakes only its own partition, without waiting for delayed fetches to complete', async () => {
   const cluster = await start(longWaits, 13);
   await advanceTime(cluster, 500);
   // These partitions share a leader, a shard and fetchers, whose fetches are delayed after the first record.
@@ -88,7 +88,7 @@ async function openAndAsleep(): Promise<ReplicaCluster> {
   return cluster;
 }
 
-test('an open follower sleeps through the loss of another follower, and is woken by the next record', async () => {
+test('an open follower stays asleep when another follower dies, and is woken by the next record', async () => {
   const cluster = await openAndAsleep();
   cluster.kill(3);
   cluster.fence(3);
@@ -110,7 +110,7 @@ test('an open follower that sleeps through an election is woken by the new leade
   assert.equal(logOf(cluster, 3).logEndOffset, 2);
 });
 
-test('a sleeping follower that dies leaves the ISR only when a record needs it', async () => {
+test('a sleeping follower that dies leaves the ISR only when the next record is produced', async () => {
   const cluster = await start({ 'replica.lag.time.max.ms': '500' });
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
   cluster.kill(3);
@@ -145,7 +145,7 @@ test('a restarted node rejoins the ISRs of empty partitions without opening them
   for (const node of cluster.nodes.values()) assert.deepEqual(node.partitionsIn(clusterTopic, 0), [1]);
 });
 
-test('a replica that has lost its log does not join the ISR before it has the records of its sleeping leader', async () => {
+test('a replica that lost its log catches up with its sleeping leader before it joins the ISR', async () => {
   const cluster = await start(shortIdle);
   await produce(cluster, 1, 4);
   await untilAsleep(cluster);
@@ -161,7 +161,7 @@ test('a replica that has lost its log does not join the ISR before it has the re
   assert.equal(logOf(cluster, 3).logEndOffset, 4);
 });
 
-test("a lost leader's unreplicated records are truncated, even if the next leader is asleep and has no log", async () => {
+test("a dead leader's unreplicated records are truncated, even if its successor sleeps without a log", async () => {
   const cluster = await start(shortIdle);
   cluster.network.cut('1', '2');
   cluster.network.cut('1', '3');
@@ -174,14 +174,14 @@ test("a lost leader's unreplicated records are truncated, even if the next leade
   assert.equal(logOf(cluster, 1).logEndOffset, 0);
 });
 
-test('a record waits for a follower that the controller has added to the ISR, even before the leader knows', async () => {
+test('acks=all waits for a new ISR member even before the leader learns of the ISR change', async () => {
   const cluster = await start();
   cluster.fence(3);
   await cluster.run(20);
   cluster.controller.unfence(3);
   cluster.publish();
   await cluster.run(10);
-  // From here on no image reaches a node.
+  // Stop publishing metadata images to the nodes.
   cluster.publish = () => {};
   await cluster.until(() => cluster.state(0).isr.length === 3, 'the controller has it in sync');
   cluster.network.cut('1', '3');
@@ -239,7 +239,7 @@ test('a consumer is sent to the sleeping follower in its rack, and gets old and 
   assert.equal((await cluster.fetchAndWait(3, 0, 2, 'rack-3')).highWatermark, 3n);
 });
 
-test('a sleeping partition wakes although its leader accepts no new connection', async (t) => {
+test('waking a sleeping partition opens no new connection', async (t) => {
   const cluster = await start(shortIdle, 4);
   await produce(cluster, 1);
   await untilAsleep(cluster);
@@ -250,7 +250,7 @@ test('a sleeping partition wakes although its leader accepts no new connection',
   assert.equal(connects.mock.callCount(), 0);
 });
 
-test('a partition cannot fall asleep twice or with uncommitted records, nor be closed while it is awake', async () => {
+test('sleeping twice, sleeping with uncommitted records and closing while awake violate invariants', async () => {
   const cluster = await start();
   assert.equal(await cluster.endOffsetAt(1, 0, -1), 0);
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
@@ -262,7 +262,7 @@ test('a partition cannot fall asleep twice or with uncommitted records, nor be c
   assert.throws(() => cluster.nodes.get(1)!.shards[0]!.replicas.sleepManager!.closed(leader), /must be asleep/);
 });
 
-test('a sleeping leader wakes as soon as a change of its log is announced', async () => {
+test('a sleeping leader wakes when its log start offset changes, but not on a config change', async () => {
   const cluster = await start(shortIdle);
   await produce(cluster, 1, 3);
   await untilAsleep(cluster);

@@ -46,7 +46,7 @@ function listening() {
   return { clock, listener, requests, sent, respond };
 }
 
-test('a leader without a wake list gets one plain request, even if it replaces one that had it', () => {
+test('a follower stops polling a leader that does not support wake lists, even after a downgrade', () => {
   const { clock, listener, requests, sent, respond } = listening();
   assert.equal(sent(), undefined);
   respond(nothing);
@@ -61,7 +61,7 @@ test('a leader without a wake list gets one plain request, even if it replaces o
   assert.deepEqual([listener.state, requests.length], ['unserved', 0]);
 });
 
-test('a listener retries after an error or a page with an invalid shard', () => {
+test('a wake list listener retries after an error or a page with an invalid shard', () => {
   const impossible = { shard: 2 ** 30, generation: 1, position: 0, entries: [] };
   for (const bad of [{ errorCode: 31 }, { pages: [impossible] }]) {
     const { clock, listener, requests, respond } = listening();
@@ -73,7 +73,7 @@ test('a listener retries after an error or a page with an invalid shard', () => 
   }
 });
 
-test('a follower that has read to the end knows exactly its wake list, however far it lagged', () => {
+test('a follower that catches up has an exact copy of its wake list, however far it lagged', () => {
   const { listener, sent, respond } = listening();
   respond(nothing);
   const random = new SeededRandom(1);
@@ -97,7 +97,7 @@ test('a follower that has read to the end knows exactly its wake list, however f
   assert.ok(cursor().generation > 1, 'the list was compacted');
 });
 
-test('a follower forgets the wake-ups of a shard that has released the partition, but not those of its new owner', () => {
+test('a shard that releases a partition clears its own wake-ups, but not those of the new owner', () => {
   const { listener, sent, respond } = listening();
   respond(nothing);
   const shards = [new WakeList(0, 1), new WakeList(1, 1)];
@@ -117,7 +117,7 @@ test('a follower forgets the wake-ups of a shard that has released the partition
   );
 });
 
-test('a wake-up ends the wait of its own followers only', () => {
+test('a wake-up notifies only the followers of its partition', () => {
   const calls = new WakeList(0, 1);
   const moved: number[] = [];
   for (const id of [2, 3, 4]) {
@@ -128,7 +128,7 @@ test('a wake-up ends the wait of its own followers only', () => {
   assert.deepEqual(moved, [3]);
 });
 
-test('rows are started in order, and no more than the limit at a time', () => {
+test('partitions are opened in FIFO order with limited concurrency', () => {
   const turns = new OpenQueue(2);
   assert.deepEqual(
     [1, 2, 3, 4, 5].map((row) => turns.tryBeginNow(row, row)),
@@ -143,7 +143,7 @@ test('rows are started in order, and no more than the limit at a time', () => {
   assert.deepEqual(turns.begin(10, 8), [5]);
 });
 
-test('a follower cannot ask to join before it knows that its leader has a wake list', () => {
+test('a follower cannot request to join the ISR before it knows that the leader supports wake lists', () => {
   const { listener } = listening();
   listener.close();
   assert.throws(() => listener.join([]), /only a listening follower/);

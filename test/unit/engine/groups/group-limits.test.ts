@@ -30,7 +30,7 @@ test('a member is rejected if its metadata exceeds the per-member or the total l
   assert.doesNotMatch(scenario.lines.join(), /late join refused/);
 });
 
-test('an existing member can rejoin, however large the metadata of the others is', () => {
+test('an existing member can rejoin even when the total metadata limit is reached', () => {
   const scenario = new GroupScenario();
   scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const bytes = groupLimits.memberBytes - 1000;
@@ -48,7 +48,7 @@ test('an existing member can rejoin, however large the metadata of the others is
   assert.match(scenario.lines.at(-1)!, /m1 joined as .* generation 2/);
 });
 
-test('member metadata is charged by its memory use, even for many empty entries', () => {
+test('the metadata limit counts per-entry overhead, so many empty protocols are rejected', () => {
   const scenario = new GroupScenario();
   const metadata = new Uint8Array(0);
   const protocols = Array.from({ length: 100_000 }, (_, n) => ({ name: String(n), metadata, unknownTaggedFields: [] }));
@@ -56,7 +56,7 @@ test('member metadata is charged by its memory use, even for many empty entries'
   assert.match(scenario.lines.at(-1)!, /a join refused INVALID_REQUEST/);
 });
 
-test('pending member IDs and groups are limited', () => {
+test('the numbers of pending members and of groups are limited', () => {
   const scenario = new GroupScenario();
   const joinByNew = (name: string, groupId: string): void => {
     const call = joining(scenario, name, { groupId });
@@ -107,7 +107,7 @@ test('an assignment over the memory limit is rejected, and the group rebalances 
   assert.equal(scenario.machine.usage.bytes, 0);
 });
 
-test('long pending member IDs are charged like member metadata', () => {
+test('long pending member IDs count towards the member metadata limit', () => {
   const scenario = new GroupScenario();
   const clientId = 'c'.repeat(32_000);
   for (const version of [3, 9]) {

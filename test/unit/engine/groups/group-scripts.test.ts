@@ -168,7 +168,7 @@ function replay(script: string): string {
 }
 
 for (const name of readdirSync(folder).sort()) {
-  test(`the scenario in ${name} has its recorded effects`, () => {
+  test(`the scenario in ${name} produces its recorded output`, () => {
     const file = new URL(name, folder);
     const recorded = readFileSync(file, 'utf8');
     const replayed = replay(recorded);

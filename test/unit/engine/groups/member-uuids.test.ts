@@ -20,7 +20,7 @@ class ScenarioWithUuids extends GroupScenario {
   }
 }
 
-test('a newer process of an instance fences the older one, even if the clock was set back in between', () => {
+test('a restarted static member fences its old instance, even if the clock was set back in between', () => {
   const scenario = new ScenarioWithUuids();
   scenario.config = { ...scenario.config, initialRebalanceDelayMs: 0 };
   const send = (api: string, name: string): string => {

@@ -30,7 +30,7 @@ test("a group's recent rebalances are recorded, with all members that joined or 
   assert.deepEqual(rebalances.of('unknown'), []);
 });
 
-test('many members and long names are counted, not kept', () => {
+test('a rebalance entry has bounded size, however many members join and however long their names are', () => {
   const rebalances = new Rebalances();
   const joined = Array.from({ length: 10_000 }, (_, index) => `${index}${'x'.repeat(10_000)}`);
   rebalances.begin(rebalanceOf('g', { joined, reason: 'y'.repeat(100_000) }));

@@ -269,7 +269,7 @@ test('overrides for invalid addresses are ignored', () => {
   assert.equal(shard.config.perIpOverrides.size, 0);
 });
 
-test('every dynamic key takes effect at once, is refused, or is named in the log', async () => {
+test('every dynamic config either takes effect immediately, is rejected, or causes a warning', async () => {
   const fixed = parseBrokerConfig(new Map(plainNode));
   const state = resolveBroker(fixed, noDynamicConfigs);
   const group = new ShardGroup(1, [{ name: 't', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 1 }]);

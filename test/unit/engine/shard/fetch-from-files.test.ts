@@ -91,7 +91,7 @@ test('records sent from files equal those sent from memory, even within one resp
   }
 });
 
-test('a slow reader holds no memory, and gets the records as of its request', async (t) => {
+test('a slow consumer holds no fetch memory, and its response is unaffected by later appends', async (t) => {
   const group = await filledGroup(t, 1);
   const client = group.connect(0, new FileClient());
   client.send(fetch(0));
@@ -109,7 +109,7 @@ test('a slow reader holds no memory, and gets the records as of its request', as
   assert.deepEqual(recordsIn(await responseTo(group, client)), recordsIn(expected));
 });
 
-test('another shard keeps its files pinned until they are sent, or the reader is gone', async (t) => {
+test('shards keep files pinned until the response is sent or the client disconnects', async (t) => {
   const group = await filledGroup(t, 2);
   const pinnedCounts = (): number[] => group.shards.map((shard) => shard.stats().fetchGuests);
   for (const end of ['release', 'close'] as const) {

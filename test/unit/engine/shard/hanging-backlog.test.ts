@@ -7,7 +7,7 @@ import {
 } from '#engine/shard/transactions/hanging-transactions.ts';
 import { logFixture, testBatch } from '../../../support/worlds/log-fixture.ts';
 
-test('each check for hanging transactions covers all of them', () => {
+test('one check aborts all hanging transactions, however many there are', () => {
   const { clock, logger } = logFixture();
   const producers = new ProducerState(1000);
   for (let id = 0; id < 250; id++) {

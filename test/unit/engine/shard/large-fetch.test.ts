@@ -32,7 +32,7 @@ function produceTo(partition: number, nowMs: number): Uint8Array {
   return produceFrame(request, produceVersion);
 }
 
-test('a fetch with more remote partitions than fit in one list reads and waits for all of them', async () => {
+test('a fetch covers all partitions on other shards, even if they do not fit in one cross-shard list', async () => {
   const group = new ShardGroup(2, [topic]);
   const consumer = group.connect(0);
   consumer.send(fetchAll());

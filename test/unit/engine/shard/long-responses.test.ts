@@ -124,7 +124,7 @@ const requests = {
   'a page of topics': describePage(),
 };
 
-test('a response with very many partitions is built over many turns, and other requests are served in between', async () => {
+test('a response with very many partitions is built incrementally, without blocking other clients', async () => {
   const group = steppedGroup();
   for (const [what, request] of Object.entries(requests)) {
     bounds.describedAtOnce = Number.MAX_SAFE_INTEGER;
@@ -141,7 +141,7 @@ test('a response with very many partitions is built over many turns, and other r
     const { responses, turns } = responded!;
     assert.ok(turns > 3, `${what} took ${turns} turns`);
     assert.deepEqual(Buffer.from(responses[0]!), Buffer.from(whole));
-    // The next request on the same connection waited for it.
+    // The next request on the same connection waited for the long response.
     assert.equal(responses.length, 2);
   }
 });
@@ -197,7 +197,7 @@ test('a long response needs no timer between its parts', async () => {
   assert.equal(described(response).topics.length, topics.length);
 });
 
-test('ListOffsets for many partitions takes several turns, keeps their order, and notices a deletion', async () => {
+test('a large ListOffsets request spans several turns, keeps its order, and detects a deleted topic', async () => {
   const group = steppedGroup();
   const asked = topics.map(({ name, partitions: length }) => ({
     name,

@@ -30,7 +30,7 @@ test('configs are stored by type and name, replaced as a whole, and removed by n
   assert.equal(configs.ofType(metrics).size, 1);
 });
 
-test('a full delta removes the configs of resources that it does not name', () => {
+test('a full update removes the configs of resources that it omits', () => {
   const configs = new ResourceConfigTable();
   configs.apply([{ type: group, name: 'old', values: [['a', '1']] }], false);
   configs.apply([{ type: group, name: 'new', values: [['a', '1']] }], true);

@@ -145,11 +145,11 @@ test('acks=0 gets no response, and an error closes the connection', async () => 
   assert.equal(client.isDestroyed, true);
 });
 
-test('a produce that waits for replicas on a shard that dies gets an error, because its outcome is unknown', async () => {
+test('a produce request gets REQUEST_TIMED_OUT if a shard dies while waiting for replication', async () => {
   const group = new ShardGroup(2, [{ ...topic, replicas: [1, 2] }]);
   const client = group.connect(0);
   const nowMs = group.clock.wallMs();
-  // Some requests are already known to be waiting, and the others have had no reply yet.
+  // The other shard has reported some requests as waiting, and has not replied to the rest.
   const requests = 2 * limits.pendingWaitsPerPeer + 1;
   for (let id = 0; id < requests; id++) {
     client.send(produce(id, oneRecordEach([0, 1, 2, 3], nowMs)));
@@ -226,7 +226,7 @@ test('an offset out of range fails at once', async () => {
   );
 });
 
-test('max_bytes is allocated in the order of the request, and the first batch is returned whatever its size', async () => {
+test('max_bytes is allocated in request order, and the first batch is always returned', async () => {
   const group = new ShardGroup(3, [topic]);
   const client = group.connect(2);
   await fill(group, client, [40, 40, 40, 40]);

@@ -61,7 +61,7 @@ class RetryingClient extends FakeClient {
   }
 }
 
-test('clients that send more than fits into memory are all served, and none is disconnected', async (t) => {
+test('all clients are served without disconnects when their requests exceed the available memory', async (t) => {
   t.diagnostic(`MILLRACE_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const group = new ShardGroup(2, [topic]);
@@ -73,7 +73,7 @@ test('clients that send more than fits into memory are all served, and none is d
     all[random.below(clients)]!.ask(frame, random.below(frame.length));
     if (random.below(3) === 0) group.turn();
   }
-  // Less than the time after which clients that hold memory are disconnected.
+  // Stay below the timeout that disconnects clients that hold memory.
   for (let second = 0; second < 12 && !all.every((client) => client.isDone); second++) {
     for (let tenth = 0; tenth < 10; tenth++) {
       for (const client of all) client.sendRest();

@@ -23,7 +23,7 @@ function naiveCombine(batches: readonly StateBatch[], startOffset: number): Stat
 }
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`each record gets the highest delivery count, then the highest state; MILLRACE_SEED=${seed}`, () => {
+test(`overlapping batches merge by highest delivery count, then highest state; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   const some = (): StateBatch[] =>
     Array.from({ length: random.below(7) }, () => {

@@ -93,7 +93,7 @@ class Host {
   }
 }
 
-test('steps that arrive during an append are written together, and no response is sent before the commit', () => {
+test('operations that arrive during an append are batched, and get responses only after the commit', () => {
   const host = new Host();
   const first = host.call(initialize(0));
   const later = [host.call(read(0)), host.call(accept(0, 1)), host.call(accept(0, 2), read(0))];
@@ -107,7 +107,7 @@ test('steps that arrive during an append are written together, and no response i
   ]);
 });
 
-test('a failed append changes nothing, and a late one takes effect although its callers got an error', () => {
+test('a failed append changes no state, but an append that completes after its timeout takes effect', () => {
   const host = new Host();
   const failed = host.call(initialize(0), read(0));
   host.end(errorCode.NOT_ENOUGH_REPLICAS);
@@ -123,7 +123,7 @@ test('a failed append changes nothing, and a late one takes effect although its 
   assert.deepEqual(host.call(read(0), read(1))(), [0, errorCode.INVALID_REQUEST]);
 });
 
-test('a batch that is too large is divided, and only a record that is too large by itself fails', () => {
+test('an oversized batch is split, and only an individually oversized record fails', () => {
   const host = new Host();
   const codes = host.call(initialize(0), initialize(1), initialize(2), initialize(3));
   while (host.appending !== null)
@@ -131,7 +131,7 @@ test('a batch that is too large is divided, and only a record that is too large 
   assert.deepEqual(codes(), [0, 0, errorCode.UNKNOWN_SERVER_ERROR, 0]);
 });
 
-test('calls wait for records beyond the high watermark, and are refused when the partition is lost', () => {
+test('calls wait until the loaded log tail is committed, and get NOT_COORDINATOR after an unload', () => {
   const host = new Host();
   host.run(initialize(0), accept(0, 1));
   host.machine = host.load(1);
@@ -147,7 +147,7 @@ test('calls wait for records beyond the high watermark, and are refused when the
   );
 });
 
-test('an idle share partition is rewritten once so that the log can be pruned, and a deleted topic leaves no state', () => {
+test("a cold share partition is snapshotted once to allow pruning, and a deleted topic's state is removed", () => {
   const host = new Host();
   host.run(initialize(0), initialize(1));
   for (let offset = 0; offset < 8; offset++) host.run(accept(1, offset));
@@ -178,7 +178,7 @@ test('a share partition with too many batches for one snapshot is refused', () =
 });
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`after failures and pruning, the log gives a new machine the same states; MILLRACE_SEED=${seed}`, () => {
+test(`replaying the log after failures and pruning restores the same state; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   const host = new Host();
   const values = ({ states }: ShareStateMachine) => new Map(states.entries().map(([id, { value }]) => [id, value]));
@@ -194,7 +194,7 @@ test(`after failures and pruning, the log gives a new machine the same states; M
   assert.ok(host.logStart > host.log.length / 2);
 });
 
-test(`damaged records are read or refused with a ProtocolError; MILLRACE_SEED=${seed}`, () => {
+test(`a corrupt record is either decoded or rejected with a ProtocolError; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   const host = new Host();
   host.run(initialize(0), accept(0, 1), accept(0, 3), accept(0, 5), accept(0, 7));

@@ -23,7 +23,7 @@ test('the share coordinator writes no record that moves a share partition backwa
   assert.throws(() => assertValidTransition(undefined, update(10)), /needs an initialized share partition/);
 });
 
-test('the same records are accepted when they are replayed', () => {
+test('replay accepts records that move a share partition backwards', () => {
   const state = stateAfter(undefined, snapshot(3, 10), 500);
   assert.equal(stateAfter(state, update(9), 500)?.value.startOffset, 9);
   assert.equal(stateAfter(state, snapshot(2, 10), 500)?.value.stateEpoch, 2);

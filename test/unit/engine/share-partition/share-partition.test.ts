@@ -68,7 +68,7 @@ class Queue {
   }
 }
 
-test('batches stay whole unless the limit is strict, and form in-flight batches of the batch size', () => {
+test('acquisition keeps log batches whole unless the record limit is strict, and groups them by batch size', () => {
   const queue = new Queue('0-4 5-9 10-14 15-19 20-24 25-29');
   assert.equal(queue.take({ maxRecords: 17, batchSize: 7 }), '0-9x1 10-19x1');
   assert.equal(queue.take({ maxRecords: 2, isStrict: true }), '20-21x1');
@@ -82,14 +82,14 @@ test('a batch with very many records is acquired in parts', () => {
   assert.equal(queue.take(), '40000-79999x1');
 });
 
-test('gaps between batches are acquired with them, and hidden batches are archived', () => {
+test('offset gaps are acquired with the surrounding batches, and hidden batches are archived', () => {
   const queue = new Queue('0-1 5-6 7-9! 10-10');
   assert.equal(queue.take(), '0-6x1 10-10x1');
   assert.equal(queue.settle('a', [0, 6, accept, accept, gap, gap, gap, accept, accept]), 'NONE');
   assert.equal(queue.records.startOffset, 10);
 });
 
-test('one invalid batch leaves all records unchanged', () => {
+test('an acknowledgement with one invalid batch changes no record', () => {
   const queue = new Queue('0-9', { mayRenew: false });
   queue.take({ maxRecords: 5, isStrict: true });
   queue.take({ memberId: 'b', maxRecords: 2, isStrict: true });
@@ -126,7 +126,7 @@ test('a poison record is isolated by halving its batch, without affecting other 
   assert.deepEqual([accepted.length, accepted.includes(2), queue.records.startOffset], [15, false, 16]);
 });
 
-test('possible poison records are not isolated if other records fill the first half of their batch, as in Apache Kafka', () => {
+test('poison record isolation is skipped if other records fill the first half of the batch, as in Apache Kafka', () => {
   const queue = new Queue('0-5');
   queue.take();
   for (const count of [2, 3]) {
@@ -318,13 +318,13 @@ class Scenario {
   }
 }
 
-test('in random scenarios no record is locked twice, lost, early or delivered too often', () => {
+test('in random scenarios, no record is lost, locked twice, or delivered too early or too often', () => {
   for (let seed = 1; seed <= byLength(60, 5_000); seed++) {
     assert.doesNotThrow(() => new Scenario(seed).run(), `seed ${seed}`);
   }
 });
 
-test('stored batches trip no assertion, even if they overlap, have unknown states or have huge offsets', () => {
+test('restoring state tolerates overlapping batches, unknown states and huge offsets', () => {
   const random = new SeededRandom(1);
   for (let round = 0; round < 500; round++) {
     const queue = new Queue('0-9 10-19! 20-29', { backoffMs: 100 * (round % 2), backoffMaxMs: 1000 });
@@ -343,7 +343,7 @@ test('stored batches trip no assertion, even if they overlap, have unknown state
   }
 });
 
-test('a final delivery is suspect only if the previous one was abandoned, and stays so after an uncounted release', () => {
+test('a final delivery is marked as suspect only if the previous delivery was abandoned', () => {
   const areSuspects = (queue: Queue) => queue.acquire().map(({ isSuspect }) => isSuspect === true);
   assert.deepEqual(areSuspects(new Queue('0-0', { deliveryLimit: 1 })), [false]);
   for (const isAbandoned of [false, true]) {
@@ -358,7 +358,7 @@ test('a final delivery is suspect only if the previous one was abandoned, and st
   }
 });
 
-test('behind an unfinished record, delivery stops only when the stored state would have 40,000 batches', () => {
+test('an unacknowledged record stops delivery only when the stored state reaches 40,000 batches', () => {
   for (const isFragmented of [false, true]) {
     const log = Array.from({ length: 100 }, (_, index) => `${1000 * index + 1}-${1000 * index + 1000}`);
     const queue = new Queue(`0-0 ${log.join(' ')}`, { backoffMs: 1, maxLocks: 2000 });

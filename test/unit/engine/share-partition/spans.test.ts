@@ -19,7 +19,7 @@ function tenRecords() {
   return { spans, span: spans.list[0]! };
 }
 
-test('a record takes only the legal transitions, and an illegal one changes nothing', () => {
+test('an illegal record state transition throws and changes nothing', () => {
   const names = Object.keys(recordState) as (keyof typeof recordState)[];
   for (const from of names) {
     for (const to of names) {
@@ -33,7 +33,7 @@ test('a record takes only the legal transitions, and an illegal one changes noth
   }
 });
 
-test('counts that do not add up to the in-flight records are noticed', () => {
+test('state counts that do not add up to the in-flight records violate an invariant', () => {
   const { spans, span } = tenRecords();
   spans.setState(span, recordState.archived);
   span.first += 1;

@@ -73,7 +73,7 @@ function stateOf(host: TransactionHost, id: string): string | undefined {
   return host.call({ api: 'describeTransactions', transactionalIds: [id] })?.[0]?.transactionState;
 }
 
-test('a transaction is committed under the next epoch, with a marker for each partition', () => {
+test('a commit bumps the producer epoch and writes a marker to each partition', () => {
   const host = new TransactionHost();
   const first = newProducer(host, 'a');
   assert.equal(first.epoch, 0);
@@ -93,7 +93,7 @@ test('a transaction is committed under the next epoch, with a marker for each pa
   assert.equal(host.log.length, records);
 });
 
-test('clients of older versions keep their epoch', () => {
+test('clients of the older transaction protocol keep their epoch across transactions', () => {
   const host = new TransactionHost();
   const producer = newProducer(host, 'a');
   for (const isCommit of [true, false, true]) {
@@ -119,7 +119,7 @@ test("a second producer with the same transactional ID aborts the first's transa
   assert.equal(add(host, second), 0);
 });
 
-test('a fenced client does not get the epoch of a successor that speaks the older protocol', () => {
+test('a fenced producer stays fenced when its successor uses the older transaction protocol', () => {
   for (const isCommit of [true, false]) {
     const host = new TransactionHost();
     const first = newProducer(host, 'a');
@@ -152,7 +152,7 @@ test('requests that arrive while a transaction is completing wait for a limited 
   assert.deepEqual(host.reply(late), { errorCode: errorCode.CONCURRENT_TRANSACTIONS });
 });
 
-test("while a transaction is completing, the next one's requests wait, even with a new epoch or producer ID", () => {
+test("the next transaction's requests wait until the previous one completes, even with a new producer ID", () => {
   for (const lastEpoch of [0, lastOfClients]) {
     const host = new TransactionHost();
     const producer = producerAtEpoch(host, 'a', lastEpoch);
@@ -194,7 +194,7 @@ test('a producer can continue after its transaction times out, even in the last 
   }
 });
 
-test('a transaction whose epoch an earlier version made negative is ended after its record is read', () => {
+test('a stored transaction whose epoch overflowed in an earlier release is completed after loading', () => {
   const host = new TransactionHost();
   const producer = producerAtEpoch(host, 'a', lastOfClients);
   add(host, producer);
@@ -237,7 +237,7 @@ test('a transaction times out regardless of wall clock changes', () => {
   assert.equal(stateOf(host, 'b'), 'CompleteAbort', 'another leader, whose clock is behind');
 });
 
-test('a client that cannot fence its predecessor gets an error, and the machine continues', () => {
+test('InitProducerId fails if the fencing record cannot be written, and succeeds on retry', () => {
   const host = new TransactionHost();
   const producer = newProducer(host, 'a');
   add(host, producer);
@@ -325,7 +325,7 @@ test('unused transactional IDs expire, unless they have an open transaction', ()
   assert.deepEqual([...host.start().entries.keys()], ['open'], 'the next leader does not bring the id back');
 });
 
-test('a late report of markers does not end the next transaction', () => {
+test('a late marker completion does not end the next transaction', () => {
   const host = new TransactionHost();
   const first = newProducer(host, 'a');
   add(host, first);
@@ -403,7 +403,7 @@ test('partitions count as added only once their record is committed, even on the
   assert.deepEqual(verify(), { errorCode: 0, codes: [0, 0] });
 });
 
-test('other IDs are served while a record is uncommitted, and their appends commit it', () => {
+test('an uncommitted record does not block other transactional IDs, and is committed with their appends', () => {
   const host = new TransactionHost();
   const again = host.send({ api: 'addPartitions', ...addedInTail(host), topics, clientVersion: 0 });
   newProducer(host, 'b');

@@ -64,7 +64,7 @@ test(`members and partitions are balanced for any previous assignment; MILLRACE_
   }
 });
 
-test('a new member takes partitions from others, which get no new ones', () => {
+test('when a member joins, the existing members only lose partitions', () => {
   const assignable = new Map([['a', allPartitions(10)]]);
   const subscriptions = (count: number) => new Map(allPartitions(count).map((number) => [`m${number}`, ['a']]));
   const before = assign(subscriptions(3), assignable);

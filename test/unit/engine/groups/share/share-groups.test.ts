@@ -22,7 +22,7 @@ function partitionsOf(host: ShareHost, id: string, withJobs = true): readonly nu
   return host.served!.group.members.get(id)!.assigned.get(idOf('a')) ?? [];
 }
 
-test('a member heartbeats quickly until its partitions are initialized and the assignment interval has passed', () => {
+test('the heartbeat interval is short until a member gets its first assignment', () => {
   const host = hostWithTopic();
   host.own.clear();
   assert.equal(host.ask(beat('m', 0, ['a'])).heartbeatIntervalMs, 500);
@@ -33,7 +33,7 @@ test('a member heartbeats quickly until its partitions are initialized and the a
   assert.deepEqual(host.ask(beat('m', 2)), { memberId: 'm', memberEpoch: 3, heartbeatIntervalMs: 5000, assignment });
 });
 
-test("a group's own intervals apply within the broker's limits, and a member that times out is removed", () => {
+test("group-level heartbeat and session settings apply within the broker's limits", () => {
   const host = hostWithTopic();
   host.own.set('share.heartbeat.interval.ms', '99000').set('share.session.timeout.ms', '50000');
   assert.equal(host.ask(beat('m', 0, ['none'])).heartbeatIntervalMs, 15_000);
@@ -49,7 +49,7 @@ test("a group's own intervals apply within the broker's limits, and a member tha
   assert.deepEqual([host.machine.usage.share, host.machine.usage.bytes], [{ Empty: 1, Stable: 0 }, 0]);
 });
 
-test('a heartbeat that waits behind a write keeps its member, even if the session expires meanwhile', () => {
+test('a member is not removed if its session expires while its heartbeat is queued behind a write', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['none']));
   host.pass(44_000);
@@ -67,7 +67,7 @@ test('a full group rejects new members and keeps its existing ones', () => {
   assert.equal(host.ask(beat('m0', 0, ['a'])).errorCode, undefined);
 });
 
-test('a failed state initialization is retried, and only an added partition starts at its first record', () => {
+test('a failed state initialization is retried, and only partitions added later start at offset 0', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['a']), false);
   host.endJob((partition) => (partition === 1 ? unavailable : 0));
@@ -91,7 +91,7 @@ test('a new coordinator immediately resumes pending initializations, with an epo
   assert.deepEqual(partitionsOf(host, 'm'), [0, 1]);
 });
 
-test('a group stays until its state is deleted, and a second request finishes the deletion', () => {
+test('a group deletion fails if share state cannot be deleted, and a retry completes it', () => {
   const host = hostWithTopic();
   host.ask(alter('a', [0, 1], 5n));
   let results: unknown;
@@ -106,7 +106,7 @@ test('a group stays until its state is deleted, and a second request finishes th
   assert.deepEqual([host.states.size, host.load().batched.size], [0, 0]);
 });
 
-test('state initialized before a deletion does not satisfy a later request', () => {
+test('an initialization from before a group deletion does not count for the recreated group', () => {
   const host = hostWithTopic();
   host.ask(beat('m', 0, ['a']), false);
   host.ask(beat('m', -1), false);
@@ -129,7 +129,7 @@ test('the second of two concurrent deletions gets GROUP_ID_NOT_FOUND', () => {
   assert.deepEqual(codes, [0, errorCode.GROUP_ID_NOT_FOUND]);
 });
 
-test('a topic that was deleted while the group had no coordinator is forgotten', () => {
+test('a new coordinator drops the partitions of a topic that was deleted before it loaded the group', () => {
   const host = hostWithTopic();
   host.ask(alter('a', [0], 5n));
   host.topics.delete('a');
@@ -160,7 +160,7 @@ function disturb(host: ShareHost, random: SeededRandom): void {
 }
 
 const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`after any scenario, all partitions are assigned and initialized, matching the log; MILLRACE_SEED=${firstSeed}`, () => {
+test(`random scenarios end with all partitions assigned and initialized; MILLRACE_SEED=${firstSeed}`, () => {
   for (let seed = firstSeed; seed < firstSeed + byLength(60, 20_000); seed++) {
     const random = new SeededRandom(seed);
     const host = hostWithTopic();

@@ -17,7 +17,7 @@ test('a member cannot gain a task that is active on another member', () => {
   assertStep(active, { ...active, epoch: 1 }, holders(true));
 });
 
-test('the state of a member must match the tasks that it revokes', () => {
+test('a member is in the unrevoked state if and only if it has tasks to revoke', () => {
   const step = (next: Partial<StreamsMember>) => () => assertStep(active, { ...idle, ...next }, holders(true));
   assert.doesNotThrow(step({ state: memberState.unrevoked, revoking: active.assigned }));
   assert.throws(step({ state: memberState.unrevoked }), /tasks to revoke/);

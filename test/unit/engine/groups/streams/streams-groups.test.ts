@@ -53,7 +53,7 @@ test('a member is removed when its session expires, or when it does not revoke t
   }
 });
 
-test('a static member that rejoins with its member ID gets its tasks, and another member with its instance ID is rejected', () => {
+test('a rejoining static member keeps its tasks, and another member with the same instance ID is rejected', () => {
   const world = new StreamsWorld();
   const join = (name: string) => world.call(world.heartbeatOf(world.thread(name, 'i').heartbeat())).response;
   const [first, again] = [join('a'), join('a')];
@@ -77,7 +77,7 @@ test('a member that has missed a response gets its tasks again', () => {
   assert.equal(missResponse(b), undefined);
 });
 
-test('a group waits for its topics, and loses its tasks when they no longer fit', () => {
+test('a group gets no tasks while its topics are missing or incorrectly partitioned', () => {
   const world = new StreamsWorld();
   const a = world.thread('a');
   for (const name of ['in', 'changes']) world.topics.delete(name);
@@ -134,7 +134,7 @@ test('oversized or invalid topologies are rejected without creating a group', ()
   assert.deepEqual([world.machine.batched.size, world.machine.usage.bytes], [0, 0]);
 });
 
-test('only one member at a time is asked for the topology description, which survives a coordinator change', () => {
+test('the topology description is requested from one member at a time, and survives a coordinator change', () => {
   const world = new StreamsWorld();
   const [a, b] = [world.thread('a'), world.thread('b')];
   const isAsked = (thread = a) => world.beat(thread).topologyDescriptionRequired;
@@ -169,7 +169,7 @@ test('a shutdown request reaches all members, and is cleared when the last one l
   assert.deepEqual(codes(world.beat(world.thread('c'))), []);
 });
 
-test('a shutdown request is cleared once the only member, a static one, has restarted and received it', () => {
+test('a shutdown request is cleared once a sole static member has restarted and received it', () => {
   const world = new StreamsWorld();
   const [a, b, c] = ['a', 'b', 'c'].map((id) => world.thread(id, 'instance'));
   world.rounds(a!);
@@ -206,7 +206,7 @@ test('a string that became too long when it was decoded is rejected before it re
   }
 });
 
-test('a heartbeat that waits behind a write keeps its member, even if the session ends meanwhile', () => {
+test('a member is not removed if its session expires while its heartbeat is queued behind a write', () => {
   const world = new StreamsWorld();
   const a = world.thread('a');
   world.rounds(a);

@@ -35,7 +35,7 @@ test('large tasks move when their warm-up tasks have caught up, two at a time', 
   assert.ok(world.machine.rebalances.of('g').some(({ reason }) => reason === 'task 0_3 has warmed up'));
 });
 
-test('tasks move at once if they are small, stay in their process, or warm-up tasks are switched off', () => {
+test('a task moves immediately if its state is small, it stays in the same process, or warm-up is disabled', () => {
   const cases = [
     scaledOut(10_000n),
     scaledOut(undefined, {}, 'a2'),
@@ -56,7 +56,7 @@ test('a client older than Kafka 4.4 gets its tasks immediately, even from a new 
   assert.equal(shown(b), '0_2 0_3 0_4 0_5');
 });
 
-test('a task waits while its lag shrinks, and moves after ten minutes without progress', () => {
+test('a task does not move while its warm-up lag shrinks, but moves after ten minutes without progress', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const minutes = (count: number, lagOf: (beat: number) => number): void => {
@@ -97,7 +97,7 @@ test('an unknown end offset does not mean that a warm-up task has caught up', ()
   assert.equal(shown(a), all);
 });
 
-test('a new coordinator continues with the same warm-up tasks, and with a move that has begun', () => {
+test('warm-up tasks and task moves in progress survive a coordinator change', () => {
   const { world, a, b } = scaledOut();
   world.rounds(b, a);
   const { epoch } = b;
@@ -112,7 +112,7 @@ test('a new coordinator continues with the same warm-up tasks, and with a move t
   assert.equal(shown(b), '0_2 warmup:0_3 warmup:0_4');
 });
 
-test('a lagging warm-up task is promoted immediately if the owner leaves, and is dropped if its own member leaves', () => {
+test("a warm-up task is promoted if the task's owner leaves, and dropped if its own member leaves", () => {
   for (const leaving of ['a', 'b'] as const) {
     const { world, ...threads } = scaledOut();
     world.rounds(threads.b, threads.a);
@@ -132,7 +132,7 @@ test('a static member keeps its warm-up tasks over a restart', () => {
   assert.deepEqual([shown(a), shown(again)], [all, 'warmup:0_2 warmup:0_3']);
 });
 
-test('the old owner becomes the standby of a task only when it has moved', () => {
+test('the previous owner gets a standby task only after the active task has moved', () => {
   const { world, a, b } = scaledOut(undefined, { 'num.standby.replicas': '1' });
   world.rounds(b, a);
   assert.deepEqual([shown(a), shown(b)], [all, 'standby:0_0 standby:0_1 warmup:0_2 warmup:0_3']);

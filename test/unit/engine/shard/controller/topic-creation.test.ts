@@ -37,7 +37,7 @@ async function asked(properties: Readonly<Record<string, string>>): Promise<unkn
   return sizes;
 }
 
-test("auto-created topics use this broker's partition and replica counts, or else the controller's defaults", async () => {
+test("auto-created topics use this broker's defaults if they are set, and otherwise the controller's", async () => {
   assert.deepEqual(await asked({ 'num.partitions': '4', 'default.replication.factor': '2' }), [
     ['a', 4, 2],
     ['b', 4, 2],

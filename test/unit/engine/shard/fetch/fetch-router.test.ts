@@ -36,7 +36,7 @@ function fetched(client: FakeClient): PartitionData[] {
   return decodeFetchResponse(new Reader(response, 5), versions.fetch).responses[0]!.partitions;
 }
 
-test('records that arrive while another partition is still being probed end the wait', async () => {
+test('a delayed fetch completes if records arrive while another partition is still being probed', async () => {
   const pairs = [0, 1, 2].flatMap((moving) => [1, 2].map((step) => [moving, (moving + step) % 3] as const));
   for (const [moving, slow] of pairs) {
     const { disk, kinds, held } = holdingDisk([]);
@@ -135,7 +135,7 @@ async function batchesOfThreeSizes(group: ShardGroup, client: FakeClient): Promi
   return batches.map(({ length }) => length);
 }
 
-test('the excess of a first batch reduces the other budgets, and a batch that does not fit uses none', async () => {
+test('an oversized first batch counts in full against max_bytes, and a skipped batch does not count', async () => {
   const group = new ShardGroup(3, [topicOf(3)]);
   const client = group.connect(0);
   const [small, middling, large] = (await batchesOfThreeSizes(group, client)) as [number, number, number];
@@ -172,7 +172,7 @@ test('a first batch over the partition limit counts in full towards min_bytes', 
   }
 });
 
-test('a shard that dies, or a client that disconnects, during the lookup of batch sizes delays no other fetch', async () => {
+test('a shard failure or client disconnect during the batch size lookup does not delay other fetches', async () => {
   for (const event of ['the shard dies', 'the client goes'] as const) {
     const { disk, kinds, held } = holdingDisk([]);
     const group = new ShardGroup(3, [topicOf(3)], disk);

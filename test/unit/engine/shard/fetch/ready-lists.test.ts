@@ -21,7 +21,7 @@ async function produce(cluster: ReplicaCluster, index: number): Promise<void> {
   assert.equal((await cluster.produceAndWait(1, index, testBatch()))?.errorCode, 0);
 }
 
-test('an idle partition is refused as soon as its ACL is deleted, and served again when it returns', async () => {
+test('deleting or restoring an ACL takes effect immediately for idle partitions', async () => {
   for (const usesSession of [true, false]) {
     const acls = [allowAll(aclResource.Topic, aclOperation.Read)];
     const cluster = await ReplicaCluster.start({ nodes: 1, partitions, properties: withAcls, acls });
@@ -41,7 +41,7 @@ test('an idle partition is refused as soon as its ACL is deleted, and served aga
   }
 });
 
-test('partitions take turns when max_bytes has room for one batch', async () => {
+test('partitions are served round-robin when max_bytes allows only one batch', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, partitions });
   const order = [...all, ...all, ...all];
   for (const index of order) await produce(cluster, index);
@@ -51,12 +51,12 @@ test('partitions take turns when max_bytes has room for one batch', async () => 
   assert.deepEqual(consumer.served, order);
 });
 
-test("a batch over its partition's limit is served although an earlier partition's records cannot be read", async () => {
+test('an oversized first batch is returned even if earlier partitions are out of range', async () => {
   for (const shards of [1, 3]) {
     for (const usesSession of [true, false]) {
       const topicConfigs = new Map([['max.message.bytes', `${2 << 20}`]]);
       const cluster = await ReplicaCluster.start({ nodes: 1, shards, partitions, topicConfigs });
-      // These partitions have records beyond the consumer's position, but it is out of range.
+      // These partitions have unread records, but the consumer's fetch offset is out of range.
       for (const index of all.slice(0, -1)) {
         await produce(cluster, index);
         replicaOf(cluster, 1, index).deleteRecordsBefore(1, 100, () => {});
@@ -84,7 +84,7 @@ test('min_bytes adds up the records of partitions that become ready one after th
   assert.deepEqual(consumer.served, [1, 2, 4]);
 });
 
-test("a follower's lag counts from its session's last fetch, on whichever shard its partitions are", async () => {
+test("follower lag is measured from the session's last fetch, for partitions on any shard", async () => {
   const properties = new Map([
     ['replica.lag.time.max.ms', '1000'],
     ['replica.fetch.wait.max.ms', '100'],

@@ -72,7 +72,7 @@ function countVisits(cluster: ReplicaCluster, isChosen: (partition: number) => b
 
 for (const shards of [1, 4]) {
   for (const count of [10, 10_000]) {
-    test(`fetches visit only the busy partition of ${count}, and none when it is idle too, with ${shards} shards and ACLs`, async () => {
+    test(`fetches visit only the one busy partition out of ${count}, with ${shards} shards and ACLs`, async () => {
       const options = { nodes: 2, shards, partitions: count, leader: 1, properties: withAcls, checksFetches: false };
       const acls = [
         allowAll(aclResource.Topic, aclOperation.All),
@@ -90,7 +90,7 @@ for (const shards of [1, 4]) {
 
       const ofIdle = countVisits(cluster, (partition) => partition !== 3, count - 1);
       const ofBusy = countVisits(cluster, (partition) => partition === 3, 1);
-      // Finding the busy partition has visited the others.
+      // Reset the counts, because the search for the busy partition visited the idle ones.
       for (const place in ofIdle) ofIdle[place] = 0;
       for (let sent = 1; sent <= 10; sent++) {
         assert.equal((await cluster.produceAndWait(1, 3, testBatch()))?.errorCode, 0);

@@ -62,7 +62,7 @@ test('a group id that does not fit into a record is refused on every shard, and 
   }
 });
 
-test('a member with text that does not fit into a record cannot join', async () => {
+test('JoinGroup is rejected if one of its strings is too long for a group record', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
   const wanted = joinRequest('g') as { protocols: object[] };
@@ -82,7 +82,7 @@ test('a member with text that does not fit into a record cannot join', async () 
     );
     assert.equal(code, errorCode.INVALID_REQUEST);
   }
-  // The member id contains the client id, and is longer.
+  // The member ID includes the client ID, so the longest client ID makes it too long.
   const longest = await frame(apiKey.JoinGroup, 4, wanted, 'x'.repeat(32_767));
   client.send(longest);
   await group.settle();
@@ -91,7 +91,7 @@ test('a member with text that does not fit into a record cannot join', async () 
   assert.deepEqual((await call<ListGroupsResponse>(group, client, apiKey.ListGroups, 4, {})).groups, []);
 });
 
-test('groups whose stored text is not UTF-8 are left out of the list, and all others are listed', async () => {
+test('stored records with invalid UTF-8 are skipped, and all other groups are listed', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, broken);
   const client = group.connect(owner);
@@ -124,7 +124,7 @@ test('groups whose stored text is not UTF-8 are left out of the list, and all ot
   assert.equal(fetched.groups[0]!.topics[0]!.partitions.length, 1);
 });
 
-test('a response repeats the offsets of one group up to a limit, and other groups keep their share', async () => {
+test('duplicate groups in OffsetFetch are answered up to a size limit, without affecting other groups', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const often = 1000;
@@ -150,7 +150,7 @@ test('a response repeats the offsets of one group up to a limit, and other group
   }
 });
 
-test('a group with the longest possible id can commit and delete any number of offsets, in batches that the log accepts', async () => {
+test('offsets can be committed and deleted for a group with a very long ID, in bounded batches', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const id = 'i'.repeat(32_000);
   const owner = ownerOf(group, id);

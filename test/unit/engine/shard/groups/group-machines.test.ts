@@ -156,7 +156,7 @@ test('pipelined commits are written in order, and are visible to later requests'
   assert.equal(groups[0]!.topics[0]!.partitions[0]!.metadata, 'commit 4');
 });
 
-test('a re-elected partition loads in slices, reporting the load to new calls and a coordinator change to waiting ones', async () => {
+test('a coordinator change fails waiting calls, and the reload returns COORDINATOR_LOAD_IN_PROGRESS', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const shard = group.shards[owner]!;
@@ -299,7 +299,7 @@ test('groups become unavailable when their directory goes offline', async () => 
   assert.equal(refused?.errorCode, errorCode.NOT_COORDINATOR);
 });
 
-test('a directory that goes offline while a partition is loading ends the load, and no client is told to wait (KAFKA-16030)', async () => {
+test('a log directory failure aborts the offsets load, and clients get NOT_COORDINATOR (KAFKA-16030)', async () => {
   const disk = new SimulatedDisk();
   const group = new ShardGroup(shards, [offsets, topic], disk);
   const owner = ownerOf(group, 'g');
@@ -327,7 +327,7 @@ test('a directory that goes offline while a partition is loading ends the load, 
   assert.equal(await fetchOffsets(), errorCode.NOT_COORDINATOR);
 });
 
-test('offsets that are committed after the tombstone of their group are read (KAFKA-4704)', async () => {
+test("offsets committed after their group's tombstone are loaded (KAFKA-4704)", async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const owner = ownerOf(group, 'g');
   const client = group.connect(owner);
@@ -401,7 +401,7 @@ test("a topic's offsets are deleted even while the offsets partitions are waitin
   );
 });
 
-test('members are not evicted for heartbeats that a stalled process did not read, but silent members are', async () => {
+test('a broker pause does not expire member sessions, but missed heartbeats do', async () => {
   const group = new ShardGroup(shards, [offsets, topic]);
   const client = group.connect(0);
   client.send(await frame(apiKey.JoinGroup, 3, joinRequest('g')));

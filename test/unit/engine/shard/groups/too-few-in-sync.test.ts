@@ -100,7 +100,7 @@ class Replicated {
   }
 }
 
-test('under min ISR members are served and get the committed offsets; the rest takes effect once it is committed', async () => {
+test('under min ISR, heartbeats and fetches of committed offsets succeed, but new offset commits fail', async () => {
   const replicated = new Replicated();
   const { group } = replicated;
   const send = async (key: number, version: number, message: object) => {

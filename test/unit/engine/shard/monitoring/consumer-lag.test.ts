@@ -66,7 +66,7 @@ test('scrapes that arrive during a search or soon after share its result', () =>
   assert.deepEqual([asked.length, reports.length], [2, 3]);
 });
 
-test('a group over the limit is omitted entirely, and each leader is queried in sequential parts', () => {
+test('a group over the limit is omitted entirely, and each leader gets one request at a time', () => {
   const { asked, reports, find } = finderOf([positionsPerRequest, 50, 5], positionsPerRequest + 10, () => 1);
   find();
   assert.equal(asked.length, 1);
@@ -85,7 +85,7 @@ test('a group with a very long id is left out, and counted', () => {
   assert.deepEqual(reports, [{ groups: [], leftOut: 3 }]);
 });
 
-test('lag is never negative, markers have no age, and finished records of a share group do not count', () => {
+test('lag is never negative, and excludes the finished records of a share group', () => {
   const lag = (offset: number, timestampMs: number, finished = 0) => {
     const { records, seconds } = lagAt(
       { topic: 't', partition: 0, offset, finished },
@@ -101,7 +101,7 @@ test('lag is never negative, markers have no age, and finished records of a shar
   assert.deepEqual(lag(2, 500, 3), [5, 4.5]);
 });
 
-test("a scrape uses a slow shard's last report until that is too old", async () => {
+test("a scrape uses a slow shard's last report until the report expires", async () => {
   const clock = new SteppedClock();
   const asked: number[] = [];
   const reports = new LagReports(clock, (shard) => asked.push(shard));

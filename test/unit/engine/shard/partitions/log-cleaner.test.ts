@@ -101,7 +101,7 @@ test('if the cleaning of the dirtiest log fails, all others are cleaned before i
   assert.deepEqual(tries.slice(0, 3).sort(), ['keyed-0', 'keyed-1', 'keyed-3']);
 });
 
-test('records that replicas confirm late are cleaned even if nothing more is written', async () => {
+test('records are cleaned when the high watermark advances late, even without further appends', async () => {
   let cleanings = 0;
   const group = await dirtyShard(1, [1, 2], (jobs) => (...asked) => {
     cleanings++;
@@ -133,7 +133,7 @@ test('gauges show the dirtiest log, the number of uncleanable logs, and the age 
   assert.deepEqual(cleaner.gauges(), { dirtiestPercent: 0, uncleanableLogs: 1, cleanerLookAgeMs: 0 });
 });
 
-test('a shard with a long backlog lets another shard have the cleaner thread', async () => {
+test('a shard with a long backlog yields the cleaner thread to another shard', async () => {
   const parities = new Set<number>();
   let finish = (): void => {};
   const slowly =

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MoveShares } from '#engine/shard/partitions/move-shares.ts';
 
-test('shards with moves share the rate equally; a dead one gets no share', () => {
+test('shards with active log moves share the throttle rate equally, and dead shards are excluded', () => {
   const buffer = MoveShares.allocate(3);
   const [one, two] = [new MoveShares(buffer, 0), new MoveShares(buffer, 1)];
-  // A shard that asks is about to start a move.
+  // The calling shard always counts as active, because it is about to start a move.
   assert.equal(one.of(900), 900);
   one.setMoving(true);
   two.setMoving(true);

@@ -56,7 +56,7 @@ const budgetOf = (bytes: number) => ({
   'millrace.producer.state.retry.ms': '20000',
 });
 
-test('the producer state budget covers all shards, and is enforced by evicting the longest-idle producers', async () => {
+test('the producer state budget spans all shards, and evicts the longest-idle producers', async () => {
   const { append, pass, partitionOf } = nodeWith(2, 2, budgetOf(80_000));
   const sizes = () => [0, 1].map((index) => partitionOf(index).log.producers.size);
   for (let id = 0; id < 300; id++) append(0, from(id));
@@ -71,7 +71,7 @@ test('the producer state budget covers all shards, and is enforced by evicting t
   assert.equal(partitionOf(0).log.producers.entryOf(299), undefined);
 });
 
-test('far above the budget, a crowded partition refuses new producers until others no longer retry', async () => {
+test('far over the budget, a partition rejects new producers until idle ones are evicted', async () => {
   const { append, pass, partitionOf, codes, group } = nodeWith(1, 2, budgetOf(10_000));
   const count = producerLimits.alwaysAdmitted;
   const codeFor = async (index: number, batch: TestBatch) => {
@@ -112,7 +112,7 @@ test('one check closes all idle logs', async () => {
   assert.equal(group.shards[0].replicas.liveCount, 0);
 });
 
-test('a handoff waits for slow acknowledgements, and is counted as failed if they take too long', async () => {
+test('a handoff waits for pending acks=all requests, and counts as failed if they take too long', async () => {
   const { append, pass, group, rowOf, partitionOf, codes } = nodeWith(2, 1, {}, [1, 2]);
   for (const shard of group.shards) shard.recover();
   const { placement } = group.metadata;
@@ -141,7 +141,7 @@ test('a handoff waits for slow acknowledgements, and is counted as failed if the
   assert.deepEqual(codes, [0]);
 });
 
-test('a few new producers per second do not make a shard measure all its partitions each time', async (t) => {
+test('a trickle of new producers does not make the shard rescan all its partitions every second', async (t) => {
   const partitions = 400;
   const { append, pass, partitionOf } = nodeWith(1, partitions);
   for (let index = 0; index < partitions; index++) append(index, from(0));

@@ -63,7 +63,7 @@ test('produce requests that wait for a disk leave credits for fetches', async ()
   assert.equal(onResponse(), producers.length);
 });
 
-test('requests that fill the memory are appended, although there is no room for lists of their batches', async () => {
+test('produce requests are appended even when they have used up all arena memory', async () => {
   const partitions = [0, 1, 2, 3];
   const group = new ShardGroup(2, [{ ...topic, partitions: partitions.length }]);
   const request = (valueBytes: number): Uint8Array => {

@@ -119,7 +119,7 @@ test('a dead letter is sent to a remote leader, and counts only once it is ackno
   assert.deepEqual(asked, new Array(3).fill([2, -1]));
 });
 
-test('a dead letter copies its record, even from a compressed batch, unless it is too large after compression', async () => {
+test('a dead letter includes the original record unless it is too large even when compressed', async () => {
   const world = await ShareWorld.start({ configs: copying });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
   await world.produce(
@@ -139,7 +139,7 @@ test('a dead letter copies its record, even from a compressed batch, unless it i
   assert.equal(letters[0]!['millrace.retry.place'], undefined, 'a producer chose the topic for a replay');
 });
 
-test('dead letters wait indefinitely for their topic, across a leader change and the deletion of their records', async () => {
+test('dead letters wait indefinitely for their topic, surviving a leader change and DeleteRecords', async () => {
   const world = await ShareWorld.start({ configs: copying });
   await world.produce(batchOf(world, ['one', 'two']).build(checksum));
   const member = world.member('a');
@@ -163,7 +163,7 @@ test('dead letters wait indefinitely for their topic, across a leader change and
   assert.equal((await world.stored()).startOffset, 2);
 });
 
-test('a topic that has not opted in gets no dead letters, and they are archived if the group has no dead-letter topic', async () => {
+test('an ineligible topic gets no dead letters, and pending ones are archived when the config is removed', async () => {
   const world = await ShareWorld.start();
   world.createTopic(topic, {});
   await world.produce(1);
@@ -201,7 +201,7 @@ test('a delayed record between two failed records is neither acquired nor dead-l
   );
 });
 
-test('an oversized dead letter waits alone, and earlier ones are not rewritten', async () => {
+test('an oversized dead letter does not block other dead letters or cause unbounded duplicates', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
   world.createTopic(topic, { ...enabled, 'max.message.bytes': '1000' });
   const large = incompressible();
@@ -231,7 +231,7 @@ test('dead-letter topics that form a cycle get no dead letters', async () => {
   assert.match((await world.progress())!.deadLetterProblem!, /forms a cycle starting at dlq.jobs/);
 });
 
-test('dead letters waiting in a retry topic are delivered there when its config is removed', async () => {
+test('pending dead letters become visible in the retry topic when its dead-letter config is removed', async () => {
   const world = await ShareWorld.start({ topicConfigs: { 'errors.deadletterqueue.topic.name': topic } });
   await world.produce(delayedBatch([{ value: 'one' }, { value: 'two' }], world.group.clock.wallMs()));
   const visible = async () => seenIn(await world.read(queue.name), 0).records.map(({ value }) => value);
@@ -253,7 +253,7 @@ test('a group that reads its own dead-letter topic creates no new dead letters',
   assert.deepEqual([(await world.stored()).startOffset, world.partition().log.logEndOffset], [1, 1]);
 });
 
-test('at share.version 1 a rejected record gets its dead letter, and is stored as available until then', async () => {
+test('at share.version 1, a rejected record is stored as available until its dead letter is written', async () => {
   const world = await ShareWorld.start({ configs: copying, shareVersion: 1 });
   await world.produce(batchOf(world, ['one']).build(checksum));
   const member = world.member('a');
@@ -268,7 +268,7 @@ test('at share.version 1 a rejected record gets its dead letter, and is stored a
   assert.deepEqual([(await deadLettersIn(world))[0]!.value, (await world.stored()).startOffset], ['one', 1]);
 });
 
-test('only a best-effort topic loses dead letters, and only if they keep failing and would stall delivery', async () => {
+test('dead letters are dropped only for a best-effort topic, when repeated failures would stall delivery', async () => {
   for (const [bestEffort, count, dropped] of [
     [topic, 100, 100],
     [topic, 10, 0],

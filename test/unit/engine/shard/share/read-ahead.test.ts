@@ -19,7 +19,7 @@ function pageOf(from: number, upTo: number, bases: readonly number[]): Page {
   return { from, upTo, bytes, aborted: [], hidesControl: false };
 }
 
-test('pages of a compacted log are joined, and a response gets only the batches that have its records', () => {
+test('pages of a compacted log are merged, and a response contains only batches with acquired records', () => {
   const ahead = new ReadAhead(new ReadAheadPool());
   ahead.add(pageOf(0, 12, [2, 4, 10]), 0);
   ahead.add(pageOf(12, 32, [20, 30]), 5);
@@ -57,7 +57,7 @@ test('reads beyond 32 MB are queued and start in order', () => {
   assert.deepEqual(begun, [0, 1, 2, 3, 4]);
 });
 
-test('trimmed batches have the acquired records, are inflated once, and do not hide corruption', async (t) => {
+test('trimmed batches contain only acquired records, are decompressed once, and expose corruption', async (t) => {
   const random = new SeededRandom(1);
   const read = (bytes: Uint8Array) =>
     readRecords({ topic: 't', partition: 0 }, bytes, 0, null).records.map((record) => ({

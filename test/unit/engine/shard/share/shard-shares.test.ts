@@ -26,7 +26,7 @@ function byPartition({ responses }: ShareFetchResponse): Record<number, string> 
   return Object.fromEntries(all.filter(([, ranges]) => ranges !== ''));
 }
 
-test('a response has the batches of its records and no others, and an acknowledgement is stored before its response', async () => {
+test('a share fetch returns only batches with acquired records, and acknowledgements are persisted first', async () => {
   const world = await ShareWorld.start();
   for (let batch = 0; batch < 4; batch++) await world.produce(3);
   const member = world.member('a');
@@ -56,7 +56,7 @@ test('a response has the batches of its records and no others, and an acknowledg
   });
 });
 
-test('the limits of a fetch hold for all shards together, and a waiting fetch is woken by any of them', async () => {
+test('share fetch limits apply across all shards, and records on any shard complete a waiting fetch', async () => {
   const world = await ShareWorld.start({ shards: 2, partitions: 2 });
   const member = world.member('a');
   await member.fetch();
@@ -78,7 +78,7 @@ test('the limits of a fetch hold for all shards together, and a waiting fetch is
   );
 });
 
-test('records that a second shard acquires for a completed fetch are released without counting a delivery', async () => {
+test('records acquired for an already completed fetch are released without counting a delivery', async () => {
   const world = await ShareWorld.start({ shards: 2, partitions: 2 });
   const [first, second] = [world.member('a'), world.member('b')];
   await first.fetch();
@@ -106,7 +106,7 @@ test('a fetch waits for min bytes, and returns the available records on timeout'
   assert.equal(await filled, '1-101x1');
 });
 
-test('max bytes ends a response, except for its first batch, and long logs are read in parts', async () => {
+test('a share fetch respects max bytes, but always returns the first batch', async () => {
   const world = await ShareWorld.start();
   const timestampMs = world.group.clock.wallMs();
   for (let batch = 0; batch < 12; batch++) await world.produce(testBatch({ valueBytes: 300_000, timestampMs }));
@@ -181,7 +181,7 @@ test('a session that is opened again on another shard keeps its locks when the o
   assert.equal(await again.settle([0, 0, accept]), 'NONE');
 });
 
-test('1,000 members are served in turn even though their fetches time out', async () => {
+test('1,000 members are served fairly even though their fetches time out', async () => {
   const world = await ShareWorld.start();
   const members = Array.from({ length: 1000 }, (_, index) => world.member(`m${index}`));
   await Promise.all(members.map((member) => member.fetch()));
@@ -211,7 +211,7 @@ test('group.share.max.share.sessions holds for all shards together', async () =>
   assert.equal(await open(clients[0]!), 0);
 });
 
-test('partitions of unknown topics leave room for the sessions of other members', async () => {
+test('a session with many unknown partitions does not exhaust the session limit for other members', async () => {
   const world = await ShareWorld.start();
   await world.produce(1);
   const partitions = Array.from({ length: 125_000 }, (_, partitionIndex) => ({ partitionIndex }));
@@ -292,7 +292,7 @@ test('reset offsets apply to the next member, and an older session is fenced', a
   assert.equal(await world.progress(), null);
 });
 
-test('records below the start of the log are not delivered again', async () => {
+test('records below the log start offset are not redelivered', async () => {
   const world = await ShareWorld.start();
   await world.produce(10);
   const member = world.member('a');
@@ -333,7 +333,7 @@ test('a member over its quota gets a smaller response and a throttle time', asyn
   assert.ok(throttleTimeMs > 10_000, String(throttleTimeMs));
 });
 
-test('a forgotten partition is not fetched any more, and its locks end with the session', async () => {
+test('a forgotten partition is no longer fetched, and its locks are released when the session closes', async () => {
   const world = await ShareWorld.start();
   const member = world.member('a');
   await world.produce(2);

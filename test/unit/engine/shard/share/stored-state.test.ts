@@ -36,7 +36,7 @@ const changes: readonly (readonly [string, (world: ShareWorld) => Promise<void>,
 ];
 
 for (const [name, change, expected] of changes) {
-  test(`${name} applies to a new member, and to the old one when it returns`, async () => {
+  test(`${name} applies both to a new member and to a returning member`, async () => {
     for (const isNew of [true, false]) {
       const { world, old } = await setUp();
       if (!isNew) await world.pass(45_000);
@@ -48,7 +48,7 @@ for (const [name, change, expected] of changes) {
   });
 }
 
-test('a late acknowledgement does not move the start of a new group', async () => {
+test('a late acknowledgement does not advance the start offset of a recreated group', async () => {
   const { world, old } = await setUp();
   assert.equal(await old.take(), '3-3x2 5-5x2');
   await world.pass(20_000);
@@ -57,7 +57,7 @@ test('a late acknowledgement does not move the start of a new group', async () =
   assert.equal(await world.member('new').take(waiting), '0-5x1');
 });
 
-test('if the state is unchanged the locks stay, and a fetch that does not wait gets its records', async () => {
+test('reloading unchanged share state keeps the locks, and a fetch without max wait still gets records', async () => {
   const { world, old } = await setUp();
   assert.equal(await old.take({ maxRecords: 1, shareAcquireMode: 1 }), '3-3x2');
   const member = world.member('new');
@@ -70,7 +70,7 @@ test('if the state is unchanged the locks stay, and a fetch that does not wait g
   assert.equal((await world.stored()).startOffset, 5);
 });
 
-test('while the state cannot be read again, fetches end without records and the locks stay', async () => {
+test('while the share state cannot be reloaded, fetches return no records and locks are kept', async () => {
   const { world, old } = await setUp();
   assert.equal(await old.take({ maxRecords: 1, shareAcquireMode: 1 }), '3-3x2');
   await world.lead(shareStateTopic, 2, 1);

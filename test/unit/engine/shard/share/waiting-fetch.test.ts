@@ -14,7 +14,7 @@ const terms = {
   takesOneBatch: true,
 };
 
-test('records cannot be delivered to a share fetch that has responded', () => {
+test('delivering records to a completed share fetch violates an invariant', () => {
   const responses: number[] = [];
   const fetch = new WaitingFetch('a', terms, new SteppedClock(), ({ length }) => void responses.push(length));
   const entry = new FetchQueueEntry(

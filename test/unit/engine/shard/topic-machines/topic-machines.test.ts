@@ -50,7 +50,7 @@ async function readWithFailure(error: Error) {
   return { group, fetched };
 }
 
-test('batches that are larger than one read, and broken records, do not hide what follows them', async () => {
+test('loading continues past malformed records and batches that are larger than one read', async () => {
   const { group, owner, row, log, fetched } = await withOffset();
   const { bytes: kept } = (await readFrom(log, 0)) as { bytes: Uint8Array };
   const cursor = new RecordCursor();
@@ -73,7 +73,7 @@ test('cleaning a segment does not abort the loading of its partition', async () 
   assert.deepEqual(await fetched(), ['kept']);
 });
 
-test('a partition that could not be read is read later, even if no call arrives', async () => {
+test('a failed partition load is retried on a timer', async () => {
   const { group, fetched } = await readWithFailure(new Error('for the test'));
   const loads = (): number => group.logger.lines.filter(({ message }) => message === 'groups are loaded').length;
   assert.equal(loads(), 0);

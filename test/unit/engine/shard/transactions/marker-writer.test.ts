@@ -118,7 +118,7 @@ function responsesAwaited(transactionVersion: number): number[] {
   return awaited;
 }
 
-test('a marker that could come late never ends the next transaction of its producer', () => {
+test('a transaction awaits every in-flight marker unless the next transaction has a higher epoch', () => {
   assert.deepEqual(responsesAwaited(0), [3, 2], 'the next one has the same epoch');
   assert.deepEqual(responsesAwaited(2), [3], 'the next one has a higher epoch');
 });

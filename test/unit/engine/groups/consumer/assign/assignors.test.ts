@@ -60,7 +60,7 @@ for (const [name, assignor] of assignors) {
   });
 }
 
-test('uniform: members differ by at most one partition, and only necessary moves happen', () => {
+test('uniform: assignment sizes differ by at most one, and partitions move only to the new member', () => {
   const random = new SeededRandom(seed);
   const subscribed = new Set([topicIdOf(1), topicIdOf(2)]);
   const topics = topicsOf([40, 23]);

@@ -118,7 +118,7 @@ describe('CreatePartitions', () => {
     assert.equal(fixture.image.committed.partitions(topic?.id ?? '')?.count, 4);
   });
 
-  it('returns the same errors as Kafka', () => {
+  it('returns the same CreatePartitions errors as Kafka', () => {
     const size = 'Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.';
     const fewer = (count: number) => `The topic a currently has 4 partition(s); ${count} would not be an increase.`;
     const unknownBroker = 'The manual partition assignment includes broker 2, but no such broker is registered.';

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { closeSync, existsSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
@@ -6,6 +6,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { toDiskError } from './errors.ts';
+import type { FileOpener } from './file-opener.ts';
 import { GatheredWrites } from './gathered-writes.ts';
 import { lane, type OperationQueue } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
@@ -22,10 +23,11 @@ interface DirectParts {
   readonly watch: OperationWatch;
   readonly queue: OperationQueue;
   readonly operations: PooledOperations;
+  readonly opener: FileOpener;
   readonly isOneOfMany: boolean;
 }
 
-/** The reads and writes of one log directory that bypass libuv's pool. */
+/** The operations on one log directory that bypass libuv's pool. */
 export class DirectTransfers {
   private readonly root: string;
   private readonly clock: Clock;
@@ -35,6 +37,7 @@ export class DirectTransfers {
   private readonly watch: OperationWatch;
   private readonly queue: OperationQueue;
   private readonly operations: PooledOperations;
+  private readonly opener: FileOpener;
   private readonly isOneOfMany: boolean;
   /** Created when it is first needed; null without native code. */
   private gathered: GatheredWrites | null | undefined;
@@ -50,6 +53,7 @@ export class DirectTransfers {
     this.watch = parts.watch;
     this.queue = parts.queue;
     this.operations = parts.operations;
+    this.opener = parts.opener;
     this.isOneOfMany = parts.isOneOfMany;
   }
 
@@ -106,6 +110,31 @@ export class DirectTransfers {
     const exists = existsSync(absolutePath);
     this.recordDuration(startedMs, 0);
     return !exists;
+  }
+
+  /** Opens an existing file if this thread may block. With more logs than descriptors, most writes need this. */
+  tryOpen(file: RealFile, startedMs: number): void {
+    if (!this.mayBlock(startedMs)) return;
+    this.watch.enterCall();
+    file.fd = this.opener.openSync(file);
+    this.recordDuration(startedMs, 0);
+    if (file.fd >= 0) this.descriptors.add(file);
+  }
+
+  /** Closes a descriptor if this thread may block. Returns false if the pool must close it. */
+  tryClose(fd: number, done: (error: Error | null) => void): boolean {
+    const startedMs = this.clock.monotonicMs();
+    if (!this.mayBlock(startedMs)) return false;
+    this.watch.enterCall();
+    let error: Error | null = null;
+    try {
+      closeSync(fd);
+    } catch (thrown) {
+      error = thrown as Error;
+    }
+    this.recordDuration(startedMs, 0);
+    done(error);
+    return true;
   }
 
   flushWrites(): void {

@@ -50,6 +50,17 @@ export class FileOpener {
     });
   }
 
+  /** Opens an existing file on this thread. Returns its descriptor, or -1 if the caller has to use `open`. */
+  openSync(file: RealFile): number {
+    if (file.openWaiters !== null || this.#gate.isClosed) return -1;
+    try {
+      return fs.openSync(`${this.#root}/${file.path}`, fs.constants.O_RDWR | this.#noAccessTime);
+    } catch {
+      // `open` meets the same error, and recovers from it or reports it.
+      return -1;
+    }
+  }
+
   #openOrEvict(path: string, flags: number, again: boolean, done: (error: Error | null, fd: number) => void): void {
     const noAccessTime = this.#noAccessTime;
     fs.open(path, flags | noAccessTime, permissions, (error, fd) => {

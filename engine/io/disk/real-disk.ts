@@ -106,6 +106,7 @@ export class RealDisk implements Disk, DescriptorOwner {
       policy: this.#policy,
       queue: this.#queue,
       operations: this.#operations,
+      opener,
       isOneOfMany,
       watch,
     });
@@ -146,12 +147,14 @@ export class RealDisk implements Disk, DescriptorOwner {
       done(new DiskError('ENOSPC', 'write', real.path, 'the remaining space is reserved'), 0);
       return;
     }
+    const isWritable = !real.changing && this.#state.isOnline();
+    // The first write creates the file, which waits for the file system's journal.
+    if (isWritable && real.fd < 0 && positionBytes > 0) this.#direct.tryOpen(real, this.#clock.monotonicMs());
     const nowMs = this.#clock.monotonicMs();
     if (real.lastWrite !== null) this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, bytes, nowMs);
     real.recordWrite(positionBytes, nowMs);
     this.#policy?.writing(bytes, nowMs);
-    const isReady = real.fd >= 0 && !real.changing && this.#state.isOnline();
-    if (!isReady || !this.#direct.tryWrite(real, positionBytes, buffers, nowMs, done)) {
+    if (!isWritable || real.fd < 0 || !this.#direct.tryWrite(real, positionBytes, buffers, nowMs, done)) {
       this.#writePooled(real, positionBytes, buffers, done);
     }
   }
@@ -282,9 +285,11 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   /** Called by the cache when nothing is in flight on the descriptor. */
   releaseDescriptor(file: RealFile): void {
-    this.#closeDescriptor(file, (error) => {
+    const closed = (error: DiskError | null): void => {
       if (error !== null) this.#logger.warn({ directory: this.root, path: file.path, err: error }, 'close failed');
-    });
+    };
+    // The last close of a deleted file frees its blocks, which can be slow.
+    this.#closeDescriptor(file, closed, !file.closed);
   }
 
   size(path: string, done: Done<number>): void {
@@ -414,16 +419,20 @@ export class RealDisk implements Disk, DescriptorOwner {
     return toDiskError(thrown.cause, operation, path);
   }
 
-  #closeDescriptor(file: RealFile, done: (error: DiskError | null) => void): void {
+  #closeDescriptor(file: RealFile, done: (error: DiskError | null) => void, mayBeDirect = false): void {
     assert(file.inFlight === 0, `descriptor of ${file.path} is in use`);
     const fd = file.fd;
     file.fd = -1;
+    const closed = (error: Error | null): void => {
+      // Some file systems report a failed write-back only when the file is closed.
+      if (error !== null && file.dirty) this.fail(`close of ${file.path} failed: ${error.message}`);
+      done(error === null ? null : toDiskError(error, 'close', file.path));
+    };
+    if (mayBeDirect && this.#direct.tryClose(fd, closed)) return;
     const run: QueuedOperation = (finished) =>
       fs.close(fd, (error) => {
-        // Some file systems report a failed write-back only when the file is closed.
-        if (error !== null && file.dirty) this.fail(`close of ${file.path} failed: ${error.message}`);
         finished();
-        done(error === null ? null : toDiskError(error, 'close', file.path));
+        closed(error);
       });
     // A descriptor is closed even if the queue is full or the directory is offline.
     if (!this.#queue.submit(lane.removal, run)) run(() => {});

@@ -9,8 +9,13 @@ export class RenameGate {
   #waitingOpens: (() => void)[] = [];
   #waitingRenames: (() => void)[] = [];
 
+  /** Whether an open has to wait for a rename. */
+  get isClosed(): boolean {
+    return this.#renaming || this.#waitingRenames.length > 0;
+  }
+
   enterOpen(go: () => void): void {
-    if (this.#renaming || this.#waitingRenames.length > 0) {
+    if (this.isClosed) {
       this.#waitingOpens.push(go);
       return;
     }

@@ -131,6 +131,7 @@ export class LogCheckpoints {
   private entriesOf(index: number, name: CheckpointName, lines: readonly Line[]): CheckpointedOffset[] {
     const entries: CheckpointedOffset[] = [];
     const { topics, partitions } = this.metadata;
+    let [topicRow, topic] = [-1, ''];
     for (const line of lines) {
       // Since the rows were gathered, the log may have been deleted and the row given to another partition.
       if (!this.isIn(index, line)) continue;
@@ -138,7 +139,11 @@ export class LogCheckpoints {
       const offset = line < 0 ? this.futureOffsetOf(name, row) : this.offsetOf(name, row);
       // For these files, 0 means the same as no line. For a recovery point or a high watermark it does not.
       if ((name === 'logStartOffset' || name === 'cleanedOffset') && offset === 0) continue;
-      entries.push({ topic: topics.nameOf(partitions.topicRow(row)), partition: partitions.partition(row), offset });
+      if (partitions.topicRow(row) !== topicRow) {
+        topicRow = partitions.topicRow(row);
+        topic = topics.nameOf(topicRow);
+      }
+      entries.push({ topic, partition: partitions.partition(row), offset });
     }
     return entries;
   }

@@ -1,6 +1,6 @@
 import { joinedBytes } from '../base/joined-bytes.ts';
-import { textHash } from '../base/text-hash.ts';
-import { encodeText, parseInteger, splitAsciiLines } from './text-lines.ts';
+import { asciiHash, textHash } from '../base/text-hash.ts';
+import { encodeText, parseInteger, splitAsciiLines, writeInteger } from './text-lines.ts';
 
 /** Names of the files that each log directory has for its partitions. */
 export const checkpointFileNames = {
@@ -33,10 +33,10 @@ export class OffsetCheckpoint {
   #checksum = emptyChecksum;
 
   add(entries: readonly CheckpointedOffset[]): void {
-    const lines = entries.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}\n`);
-    this.#parts.push(encodeText(lines.join('')));
-    this.#count += lines.length;
-    for (const line of lines) this.#checksum = textHash(line, this.#checksum);
+    const lines = formatLines(entries);
+    this.#parts.push(lines);
+    this.#count += entries.length;
+    this.#checksum = asciiHash(lines, this.#checksum);
   }
 
   addChecksum(): void {
@@ -46,6 +46,24 @@ export class OffsetCheckpoint {
   toBytes(): Uint8Array {
     return joinedBytes([encodeText(`0\n${this.#count}\n`), ...this.#parts]);
   }
+}
+
+/** The longest partition and offset, with their signs and separators. */
+const maxNumbersBytes = 34;
+
+/** Creates no strings, because the high watermarks of all logs are written every five seconds. Topic names are ASCII. */
+function formatLines(entries: readonly CheckpointedOffset[]): Uint8Array {
+  const bytes = new Uint8Array(entries.reduce((sum, { topic }) => sum + topic.length + maxNumbersBytes, 0));
+  let [at, lastTopic, name] = [0, '', encodeText('')];
+  for (const { topic, partition, offset } of entries) {
+    if (topic !== lastTopic) [lastTopic, name] = [topic, encodeText(`${topic} `)];
+    bytes.set(name, at);
+    at = writeInteger(bytes, at + name.length, partition);
+    bytes[at++] = 0x20;
+    at = writeInteger(bytes, at, offset);
+    bytes[at++] = 0x0a;
+  }
+  return bytes.subarray(0, at);
 }
 
 /**

@@ -39,6 +39,22 @@ export function splitAsciiLines(bytes: Uint8Array): string[] | null {
   return lines;
 }
 
+/** Writes an integer in decimal. Returns the position after it. */
+export function writeInteger(bytes: Uint8Array, at: number, value: number): number {
+  if (value < 0) {
+    bytes[at] = 0x2d;
+    return writeInteger(bytes, at + 1, -value);
+  }
+  let end = at + 1;
+  for (let power = 10; power <= value; power *= 10) end++;
+  for (let position = end - 1, rest = value; position >= at; position--) {
+    const digit = rest % 10;
+    bytes[position] = 0x30 + digit;
+    rest = (rest - digit) / 10;
+  }
+  return end;
+}
+
 /** A decimal integer within the limits, in the form that Kafka writes; null otherwise. */
 export function parseInteger(text: string, min: number, max: number): number | null {
   const length = text.length;

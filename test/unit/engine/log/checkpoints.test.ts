@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { textHash } from '../../../../engine/base/text-hash.ts';
 import {
   type CheckpointedOffset,
   formatCleanShutdown,
+  OffsetCheckpoint,
   parseCleanShutdown,
   parseOffsetCheckpoint,
 } from '../../../../engine/log/checkpoints.ts';
@@ -15,6 +17,7 @@ import {
 import { formatPartitionMetadata, parsePartitionMetadata } from '../../../../engine/log/partition-metadata.ts';
 import { encodeText, parseInteger } from '../../../../engine/log/text-lines.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 function parsed(bytes: Uint8Array): CheckpointedOffset[] | null {
   const entries: CheckpointedOffset[] = [];
@@ -47,6 +50,23 @@ test('an offset checkpoint round-trips, and a malformed one is rejected', () => 
   ];
   for (const text of bad) assert.equal(parsed(encodeText(text)), null, JSON.stringify(text));
   assert.equal(parsed(encodeText(`0\n1\n${'x'.repeat(600)} 0 1\n`)), null);
+});
+
+test('the bytes and the checksum of an offset checkpoint match those of its lines as text', () => {
+  const random = new SeededRandom(1);
+  const powers = Array.from({ length: 16 }, (_, exponent) => 10 ** exponent);
+  const offsets = [-1, Number.MAX_SAFE_INTEGER, ...powers.flatMap((power) => [power - 1, power, power + 1])];
+  const topics = ['a', 'b.c-d_e', 't'.repeat(249)];
+  const entries = Array.from({ length: 2000 }, (_, index) => ({
+    topic: topics[random.below(topics.length)]!,
+    partition: 0x7fffffff >> random.below(32),
+    offset: offsets[index % offsets.length]!,
+  }));
+  const checkpoint = new OffsetCheckpoint();
+  for (const part of [entries.slice(0, 1), [], entries.slice(1)]) checkpoint.add(part);
+  checkpoint.addChecksum();
+  const lines = entries.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}\n`).join('');
+  assert.equal(Buffer.from(checkpoint.toBytes()).toString(), `0\n2001\n${lines}#checksum 0 ${textHash(lines)}\n`);
 });
 
 test('the clean-shutdown marker carries the broker epoch', () => {

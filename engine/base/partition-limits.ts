@@ -65,9 +65,15 @@ export const deletionLimits = {
 
 /** Partitions without traffic (engine/shard/partitions). */
 export const maintenanceLimits = {
-  /** If a shard has more partition objects than this, the idle timeout is capped at `crowdedIdleMs`. */
-  livePartitions: 4096,
-  /** Longer than producers' delivery.timeout.ms, so that a retried batch is recognized as a duplicate. */
+  /** The bounds of `openPartitionBudget`. The upper one fits easily into a shard's heap. */
+  minOpenPartitions: 4096,
+  maxOpenPartitions: 65_536,
+  /** The budget allows one open partition, which takes 15 to 80 KB, for this much of the node's memory. */
+  memoryBytesPerOpenPartition: 256 * 1024,
+  /**
+   * The cap on the idle timeout of a shard that exceeds its budget. It is longer than producers' delivery.timeout.ms, so
+   * that a retried batch is recognized as a duplicate.
+   */
   crowdedIdleMs: 130_000,
   /** With more open partitions than this, their recovery points are published less often, down to every `routineTicks`. */
   routineChecksPerTick: 200,
@@ -84,6 +90,16 @@ export const maintenanceLimits = {
   /** Names of deleted topics that are remembered until the checkpoint files are written without them. */
   removedTopics: 1000,
 } as const;
+
+/**
+ * How many partitions a shard keeps open for the whole idle timeout. Closing and reopening a log costs several flushes,
+ * so a shard closes logs early only to save memory.
+ */
+export function openPartitionBudget(memoryBytes: number, shards: number): number {
+  const { minOpenPartitions, maxOpenPartitions, memoryBytesPerOpenPartition } = maintenanceLimits;
+  const affordable = Math.floor(memoryBytes / memoryBytesPerOpenPartition / shards);
+  return Math.min(Math.max(affordable, minOpenPartitions), maxOpenPartitions);
+}
 
 /** Idle partitions with other replicas (engine/replica/sleep). */
 export const sleepLimits = {

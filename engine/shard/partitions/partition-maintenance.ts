@@ -26,6 +26,7 @@ export class PartitionMaintenance {
   private readonly logger: Logger;
   private readonly shards: number;
   private readonly slices: Slices;
+  private readonly openPartitionBudget: number;
   private nextRetentionMs: number;
   private nextExpiryMs: number;
   private nextFlushCheckMs = 0;
@@ -51,7 +52,9 @@ export class PartitionMaintenance {
     logger: Logger,
     shards: number,
     slices: Slices,
+    openPartitionBudget: number,
   ) {
+    this.openPartitionBudget = openPartitionBudget;
     this.slices = slices;
     this.replicas = replicas;
     this.config = config;
@@ -73,7 +76,7 @@ export class PartitionMaintenance {
   private updateIdleClock(now: number): void {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
-    const isCrowded = replicas.liveCount > maintenanceLimits.livePartitions;
+    const isCrowded = replicas.liveCount > this.openPartitionBudget;
     replicas.nowMs = now;
     replicas.idleMs = isCrowded ? Math.min(idleMs, maintenanceLimits.crowdedIdleMs) : idleMs;
   }
@@ -141,7 +144,7 @@ export class PartitionMaintenance {
    * segment.
    */
   private keepForRetries(partition: Partition): void {
-    const isCrowded = this.replicas.liveCount > maintenanceLimits.livePartitions;
+    const isCrowded = this.replicas.liveCount > maintenanceLimits.minOpenPartitions;
     if (!isCrowded && partition.log.producers.size > 0) partition.usage.keptSinceMs = this.replicas.nowMs;
   }
 
@@ -174,7 +177,8 @@ export class PartitionMaintenance {
         maintenanceLimits.routineTicks,
       );
       const checksAll = this.flushCheckCount++ % period === 0;
-      yield* this.forgetUntimed();
+      // A closed partition is skipped meanwhile, so it need only be forgotten during the routine check.
+      if (checksAll) yield* this.forgetUntimed();
       yield* this.each(
         (partition) => {
           this.flushIfDue(partition, wallMs);

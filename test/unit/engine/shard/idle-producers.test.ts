@@ -39,7 +39,7 @@ async function assertResponded(group: ShardGroup, client: FakeClient): Promise<v
   for (const one of responses[0]!.partitionResponses) assert.equal(one.errorCode, errorCode.NONE);
 }
 
-test('producers that have gone quiet hold no memory', async () => {
+test('idle producers hold no memory', async () => {
   const group = new ShardGroup(2, [topic]);
   const before = group.shards[0]!.stats().arena.heldCounts;
   const request = produce(group, 100_000);
@@ -69,7 +69,7 @@ test('idle producers whose last request was queued hold no memory', async () => 
   assert.equal(group.shards[0]!.stats().arena.heldCounts, before);
 });
 
-test("while partial requests hold all of a shard's memory, other producers can still write to every shard", async () => {
+test("partial requests that exhaust a shard's memory do not block other producers", async () => {
   const group = new ShardGroup(2, [topic]);
   const half = produce(group, 900_000).subarray(0, 600_000);
   for (let n = 0; n < producers; n++) connect(group).send(half, 100_000);
@@ -83,7 +83,7 @@ test("while partial requests hold all of a shard's memory, other producers can s
   }
 });
 
-test('while partial requests hold all memory of a shard, its records can be fetched, even while others wait for memory', async () => {
+test("partial requests that exhaust a shard's memory do not block fetches", async () => {
   const group = new ShardGroup(2, [topic]);
   const fetch = (offsets: ReadonlyMap<number, number>, maxWaitMs: number): Uint8Array => {
     const writer = new Writer();
@@ -107,7 +107,7 @@ test('while partial requests hold all memory of a shard, its records can be fetc
   }
 });
 
-test('a client that stalls in a request larger than any chunk blocks other such requests only for a while', async () => {
+test('a stalled oversize request blocks other oversize requests only until it times out', async () => {
   const configs = new Map([['max.message.bytes', String(16 << 20)]]);
   const group = new ShardGroup(2, [{ ...topic, configs }]);
   const stopped = connect(group);

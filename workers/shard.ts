@@ -24,7 +24,7 @@ import { kerberos } from '../engine/io/kerberos.ts';
 import { createLogger } from '../engine/io/logger.ts';
 import type { BindError } from '../engine/io/net/bind-error.ts';
 import { connect } from '../engine/io/net/connect.ts';
-import { closeOffered } from '../engine/io/net/hand-over.ts';
+import { closeOfferedConnection } from '../engine/io/net/hand-over.ts';
 import { addressOfHost } from '../engine/io/net/host-lookup.ts';
 import { type AcceptOptions, adopt, listen, receive, reclaim } from '../engine/io/net/listener.ts';
 import { threadSockets, wakeThread } from '../engine/io/net/native-sockets.ts';
@@ -312,7 +312,7 @@ class ShardThread {
     const entry = connections.enter(address, listener);
     const entrance = this.acceptOptions(listener, (transport) => this.shard.accept(transport, listener, entry));
     if (entry === 'served') this.report({ kind: 'handOver', offer, address, listener });
-    else if (entry === 'refused') closeOffered(offer);
+    else if (entry === 'refused') closeOfferedConnection(offer);
     // The connection waits on the shard that accepted it.
     else if (!reclaim(offer, address, entrance)) {
       connections.leave(address, entry);

@@ -78,13 +78,13 @@ export class ClientTelemetry {
     const id = request.clientInstanceId;
     if (id === reservedUuid.zero || id === reservedUuid.one) return errorCode.INVALID_REQUEST;
     const instance = this.instanceOf(id, context);
-    const code = this.errorOf(instance, request) || this.take(instance, request, context);
+    const code = this.validatePush(instance, request) || this.take(instance, request, context);
     instance.isTerminating = request.terminating;
     instance.mayAsk = code === errorCode.UNKNOWN_SUBSCRIPTION_ID || code === errorCode.UNSUPPORTED_COMPRESSION_TYPE;
     return code;
   }
 
-  private errorOf(instance: TelemetryInstance, request: PushTelemetryRequest): number {
+  private validatePush(instance: TelemetryInstance, request: PushTelemetryRequest): number {
     if (instance.isTerminating) return errorCode.INVALID_REQUEST;
     const nowMs = this.options.clock.monotonicMs();
     if (instance.mayPush || nowMs - instance.pushedAtMs >= instance.intervalMs) {

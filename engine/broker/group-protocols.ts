@@ -12,17 +12,17 @@ export function servesShareGroups(services: Pick<BrokerServices, 'cluster'>): bo
 }
 
 /** Every share partition's key includes the group ID, so even a small request copies the ID once per partition. */
-const longestShareGroupId = 500;
+const maxShareGroupIdLength = 500;
 
-export function shareGroupIdFault(groupId: string): string | null {
-  if (groupId.length <= longestShareGroupId) return null;
-  return `A share group id can have at most ${longestShareGroupId} characters.`;
+export function shareGroupIdError(groupId: string): string | null {
+  if (groupId.length <= maxShareGroupIdLength) return null;
+  return `A share group id can have at most ${maxShareGroupIdLength} characters.`;
 }
 
 /** The error code for a request about the offsets of a share group that cannot exist; otherwise 0. */
 export function shareGroupError(services: BrokerServices, groupId: string): number {
   if (!servesShareGroups(services)) return errorCode.UNSUPPORTED_VERSION;
-  return groupId === '' || shareGroupIdFault(groupId) !== null ? errorCode.INVALID_GROUP_ID : 0;
+  return groupId === '' || shareGroupIdError(groupId) !== null ? errorCode.INVALID_GROUP_ID : 0;
 }
 
 /** Whether streams groups are enabled, both for the cluster and on this broker. */

@@ -23,10 +23,10 @@ export interface TransactionParticipant {
 }
 
 /** The first version for inter-broker requests. */
-const ofBrokersSince = 4;
+const interBrokerSince = 4;
 const codecs = {
   apiKey: requests.apiKey,
-  lowestVersion: ofBrokersSince,
+  lowestVersion: interBrokerSince,
   highestVersion: requests.highestVersion,
   encode: requests.encode,
   decode,
@@ -121,7 +121,7 @@ function codesOf(response: Init<AddPartitionsToTxnResponse>, topics: readonly To
  *
  * @param knowsAbortable whether its version of the API has TRANSACTION_ABORTABLE (KIP-1050).
  */
-export function errorOf(code: number, { adds }: TransactionParticipant, knowsAbortable: boolean): number {
+export function toClientErrorCode(code: number, { adds }: TransactionParticipant, knowsAbortable: boolean): number {
   switch (code) {
     case errorCode.PRODUCER_FENCED:
       return errorCode.INVALID_PRODUCER_EPOCH;

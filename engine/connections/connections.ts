@@ -262,7 +262,7 @@ export class Connections implements RequestHandler {
   }
 
   onUnreadResponse(byBytes: number): void {
-    this.unread.grew(byBytes);
+    this.unread.adjustBytes(byBytes);
   }
 
   replyReady(connection: Connection): void {

@@ -44,7 +44,7 @@ export class UnreadResponses {
     return this.bytes > limits.unreadResponseBytes;
   }
 
-  grew(byBytes: number): void {
+  adjustBytes(byBytes: number): void {
     this.bytes += byBytes;
     if (byBytes < 0 && this.waiting.size > 0 && !this.isOverLimit) this.requestTurn();
   }

@@ -15,7 +15,7 @@ interface AlterResponse {
 }
 
 export const duplicateKeys = apiError(errorCode.INVALID_REQUEST, 'Error due to duplicate config keys');
-const notOnce = apiError(errorCode.INVALID_REQUEST, 'Each resource must appear at most once.');
+const duplicateResource = apiError(errorCode.INVALID_REQUEST, 'Each resource must appear at most once.');
 
 /** Applies `alter` to each resource of a request. Resources succeed or fail independently. */
 export function alterResources<R extends NamedResource>(
@@ -25,7 +25,7 @@ export function alterResources<R extends NamedResource>(
   const repeated = repeatedResources(resources);
   const records: MetadataRecord[] = [];
   const responses = resources.map((resource) => {
-    const changed = repeated.has(resource) ? notOnce : alter(resource);
+    const changed = repeated.has(resource) ? duplicateResource : alter(resource);
     if (!isError(changed)) for (const record of changed) records.push(record);
     const { errorCode, errorMessage } = isError(changed) ? changed : noError;
     const { resourceType, resourceName } = resource;

@@ -38,7 +38,7 @@ interface DecidedApi {
 const noTimeout = () => Number.POSITIVE_INFINITY;
 const requestTimeout = (request: { readonly timeoutMs: number }) => request.timeoutMs;
 
-const ofRetryTopics = [
+const retryTopicPermissions = [
   needs('Read', 'Topic', 'to give it a dead-letter topic'),
   needs('Write', 'Topic', 'to name it as a dead-letter topic'),
 ];
@@ -48,7 +48,7 @@ const mayAlterConfigs = checkedBy(
   needs('AlterConfigs', 'Topic'),
   needs('AlterConfigs', 'Group'),
   needs('AlterConfigs', 'Cluster', 'for brokers and client metrics'),
-  ...ofRetryTopics,
+  ...retryTopicPermissions,
 );
 
 /**
@@ -63,7 +63,7 @@ export const decidedApis: readonly DecidedApi[] = [
       needs('Create', 'Topic', 'unless Create on Cluster is allowed'),
       needs('DescribeConfigs', 'Topic', 'to receive the configuration of the new topic'),
       needs('Alter', 'Cluster', 'to restore it from a backup'),
-      ...ofRetryTopics,
+      ...retryTopicPermissions,
     ),
     load: async () => {
       const { createTopics, refuseCreateTopics } = await import('./apis/19-create-topics.ts');

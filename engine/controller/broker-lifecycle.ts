@@ -6,8 +6,8 @@ import type { PartitionChanger } from './partition-changer.ts';
 import { isActive } from './placement.ts';
 
 /** Values of the fields `fenced` and `inControlledShutdown`; 0 leaves a field unchanged. */
-const turnedOn = 1;
-const turnedOff = -1;
+const setFlag = 1;
+const clearFlag = -1;
 
 interface RegistrationChange {
   readonly fenced?: number;
@@ -37,12 +37,12 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
  */
 export function fenceBroker(changer: PartitionChanger, broker: BrokerState): void {
   handleBrokerUnavailable(changer, broker.id);
-  if (changer.hasRoom()) changer.records.push(registrationChange(broker, { fenced: turnedOn }, 0));
+  if (changer.hasRoom()) changer.records.push(registrationChange(broker, { fenced: setFlag }, 0));
 }
 
 export function unfenceBroker(changer: PartitionChanger, broker: BrokerState): void {
   if (!changer.hasRoom()) return;
-  changer.records.push(registrationChange(broker, { fenced: turnedOff }, 0));
+  changer.records.push(registrationChange(broker, { fenced: clearFlag }, 0));
   handleBrokerUnfenced(changer, broker.id);
 }
 
@@ -51,7 +51,7 @@ export function unregisterBroker(changer: PartitionChanger, broker: BrokerState)
   if (!changer.hasRoom()) {
     // Otherwise the broker would stay active and rejoin the ISRs before the next part.
     const isBegun = isActive(broker) && changer.records.length > 0;
-    if (isBegun) changer.records.push(registrationChange(broker, { inControlledShutdown: turnedOn }, 1));
+    if (isBegun) changer.records.push(registrationChange(broker, { inControlledShutdown: setFlag }, 1));
     return;
   }
   const message = { brokerId: broker.id, brokerEpoch: BigInt(broker.epoch) };
@@ -60,6 +60,6 @@ export function unregisterBroker(changer: PartitionChanger, broker: BrokerState)
 
 export function beginControlledShutdown(changer: PartitionChanger, broker: BrokerState): void {
   if (!changer.hasRoom()) return;
-  changer.records.push(registrationChange(broker, { inControlledShutdown: turnedOn }, 1));
+  changer.records.push(registrationChange(broker, { inControlledShutdown: setFlag }, 1));
   handleBrokerUnavailable(changer, broker.id);
 }

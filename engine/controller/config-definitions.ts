@@ -35,7 +35,7 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
     validate(type, resourceName, values, layers, before) {
       switch (type) {
         case configResourceType.topic:
-          return errorOf(
+          return toApiError(
             errorCode.INVALID_CONFIG,
             validateTopicConfigs(values, effective(layers).values, before) ?? ownTopicProblem(resourceName, values),
           );
@@ -46,10 +46,10 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
           const problem = isOwn
             ? validateBrokerConfigChange(effective(layers), values, ofBroker)
             : validateBrokerConfigForm(values, ofBroker);
-          return errorOf(errorCode.INVALID_REQUEST, problem);
+          return toApiError(errorCode.INVALID_REQUEST, problem);
         }
         case configResourceType.group:
-          return errorOf(errorCode.INVALID_CONFIG, validateGroupConfigs(values, effective(layers).values));
+          return toApiError(errorCode.INVALID_CONFIG, validateGroupConfigs(values, effective(layers).values));
         case configResourceType.clientMetrics:
           return orNull(validateClientMetricsConfigs(values));
         default:
@@ -81,7 +81,7 @@ function ownTopicProblem(topic: string, values: ReadonlyMap<string, string>): st
 // The source of a value is known only if its synonyms are looked up.
 const everything = { keys: null, includeSynonyms: true, includeDocumentation: false };
 
-function errorOf(code: number, problem: string | null): ApiError | null {
+function toApiError(code: number, problem: string | null): ApiError | null {
   return problem === null ? null : apiError(code, problem);
 }
 

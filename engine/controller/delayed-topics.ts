@@ -28,7 +28,7 @@ export function ignoresDelays({ sessions }: DecisionContext, configs: Configs, i
 }
 
 /** As `placeReplicas`, but only on brokers that may lead the topic. */
-export function placeForTopic(
+export function placeTopicReplicas(
   context: DecisionContext,
   configs: Configs,
   partitions: number,

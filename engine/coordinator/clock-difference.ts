@@ -3,7 +3,7 @@ import type { Logger } from '../base/logger.ts';
 
 /** Commits are sampled over this window, because a single late commit does not indicate clock skew. */
 const windowMs = 5000;
-const fewestCommits = 3;
+const minCommitsPerWindow = 3;
 const toleratedMs = 1000;
 
 interface Window {
@@ -42,7 +42,7 @@ export class ClockDifference {
     this.#window = null;
     // A node that is catching up reads old records faster than they were written.
     const isLive = Math.abs(timestampMs - window.firstTimestampMs - elapsedMs) < elapsedMs / 5;
-    if (isLive && window.commits >= fewestCommits) this.#compare(window.minMs);
+    if (isLive && window.commits >= minCommitsPerWindow) this.#compare(window.minMs);
   }
 
   #compare(differenceMs: number): void {

@@ -24,11 +24,11 @@ export function gatewayThread(
 ): HttpThread | undefined {
   const { config, properties, gatewayEntry: entry, logger } = options;
   const { gatewayListeners: listeners, brokerListeners } = config;
-  const ofBrokers = brokerListeners.find(({ listener }) => listener === config.interBrokerListenerName);
-  if (entry === undefined || !config.isBroker || ofBrokers === undefined) return undefined;
+  const interBrokerListener = brokerListeners.find(({ listener }) => listener === config.interBrokerListenerName);
+  if (entry === undefined || !config.isBroker || interBrokerListener === undefined) return undefined;
   const task = (served: readonly ConfiguredHttpListener[]): GatewayTask => ({
     properties,
-    ofBrokers: peerOf(ofBrokers),
+    ofBrokers: peerOf(interBrokerListener),
     ofCallers: listenersForCallers(config),
     incarnationId: incarnationId(),
     listeners: served.map(({ isDefault: _, ...listener }) => listener),

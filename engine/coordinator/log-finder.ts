@@ -31,7 +31,7 @@ export interface LogFinderOptions {
 /** How many stray logs are reported at each startup. */
 const maxStraysLogged = 10;
 /** How many logs are registered per turn, because heartbeats and the metadata quorum share this thread. */
-const logsAtOnce = 500;
+const logsPerTurn = 500;
 /** How many checkpoint lines and partition rows are scanned per turn. */
 const linesAtOnce = 50_000;
 const rowsAtOnce = 250_000;
@@ -103,7 +103,7 @@ export class LogFinder {
     const strays: string[] = [];
     let seen = 0;
     for (const { name, isDirectory } of entries) {
-      if (++seen % logsAtOnce === 0) await nextTurn();
+      if (++seen % logsPerTurn === 0) await nextTurn();
       const parsed = parseDirectoryName(name);
       if (!isDirectory || parsed.topic === metadataTopicName) continue;
       const log = { index, directory, name, parsed, offsets };

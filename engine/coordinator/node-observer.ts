@@ -203,7 +203,7 @@ export class NodeObserver {
       const lateMs = failures.pulseMonitor.silentMs(shard);
       this.cells.setShardField(shard, 'isAlive', lateMs !== undefined);
       this.cells.setShardField(shard, 'lateMs', lateMs ?? 0);
-      this.cells.setShardField(shard, 'deaths', failures.deathsOf(shard));
+      this.cells.setShardField(shard, 'deaths', failures.deathCountOf(shard));
       this.cells.setShardField(shard, 'load', failures.pulseMonitor.loadOf(shard));
     }
     this.cells.set('unstartedShards', shards - runningShards);

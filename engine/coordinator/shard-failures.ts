@@ -94,7 +94,7 @@ export class ShardFailures {
     return this.deaths.length <= this.options.deathsAllowed;
   }
 
-  deathsOf(shard: ThreadIndex): number {
+  deathCountOf(shard: ThreadIndex): number {
     return this.deathCounts[shard]!;
   }
 

@@ -150,7 +150,7 @@ export class ClassicGroup {
   }
 
   /** Validates a member ID and instance ID, and returns 0 or an error code. */
-  errorOf(memberId: string, instanceId: string | null): number {
+  validateMember(memberId: string, instanceId: string | null): number {
     if (instanceId !== null) {
       const known = this.#staticMembers.get(instanceId);
       if (known === undefined) return errorCode.UNKNOWN_MEMBER_ID;

@@ -36,7 +36,7 @@ const rebalanceTimeoutSince = 1;
 export function joinGroup(context: GroupContext, request: JoinGroupRequest, caller: GroupCaller, waiter: Waiter) {
   const { groupId, memberId, sessionTimeoutMs } = request;
   const refuse = (code: number): void => rejectJoin(context, waiter, code, memberId);
-  const fault = joinFault(context, request, caller);
+  const fault = validateJoinRequest(context, request, caller);
   if (fault !== 0) return refuse(fault);
   const protocols = distinctProtocols(request);
   const bytes = bytesOf(protocols);
@@ -65,7 +65,7 @@ export function joinGroup(context: GroupContext, request: JoinGroupRequest, call
 }
 
 /** Validates a request independently of the group's state, and returns 0 or an error code. */
-export function joinFault(context: GroupContext, request: JoinGroupRequest, caller: GroupCaller): number {
+export function validateJoinRequest(context: GroupContext, request: JoinGroupRequest, caller: GroupCaller): number {
   const { groupId, sessionTimeoutMs } = request;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = context.config();
   if (groupId === '' || !isWritable(groupId)) return errorCode.INVALID_GROUP_ID;
@@ -206,7 +206,7 @@ function rejoin(context: GroupContext, group: ClassicGroup, joining: JoinAttempt
     addMember(context, group, memberId, joining);
     return;
   }
-  const refused = group.errorOf(memberId, instanceId);
+  const refused = group.validateMember(memberId, instanceId);
   if (refused !== 0) {
     rejectJoin(context, waiter, refused, memberId);
     return;

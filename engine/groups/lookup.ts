@@ -1,6 +1,6 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { BatchedGroup, BatchedType } from './batched-group.ts';
-import { errorOf, type Rejection } from './consumer/rejection.ts';
+import { groupError, type Rejection } from './consumer/rejection.ts';
 import { hasRoomForGroup } from './join.ts';
 import type { GroupContext } from './types.ts';
 
@@ -15,11 +15,11 @@ export function groupOfType<G extends BatchedGroup>(context: GroupContext, type:
 export function missingGroup({ groups, batched }: GroupContext, type: BatchedType | 'classic', id: string): Rejection {
   const served = batched.get(id);
   const isOther = groups.has(id) || (served?.isRecorded === true && served.type !== type);
-  return isOther ? wrongTypeError(type, id) : errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
+  return isOther ? wrongTypeError(type, id) : groupError(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} not found.`);
 }
 
 export function wrongTypeError(type: BatchedType | 'classic', id: string): Rejection {
-  return errorOf(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
+  return groupError(errorCode.GROUP_ID_NOT_FOUND, `Group ${id} is not a ${type} group.`);
 }
 
 /**
@@ -37,10 +37,13 @@ export function serveGroup<G extends BatchedGroup>(
   const classic = context.groups.get(id);
   if (!mayCreate) {
     if (classic !== undefined) return wrongTypeError(type, id);
-    return errorOf(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
+    return groupError(errorCode.GROUP_ID_NOT_FOUND, `${type[0]!.toUpperCase()}${type.slice(1)} group ${id} not found.`);
   }
   if (classic === undefined ? !hasRoomForGroup(context) : classic.state === 'Dead') {
-    return errorOf(errorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator cannot accept any more groups at the moment.');
+    return groupError(
+      errorCode.COORDINATOR_NOT_AVAILABLE,
+      'The coordinator cannot accept any more groups at the moment.',
+    );
   }
   const served = create();
   context.batched.set(id, served);

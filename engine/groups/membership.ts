@@ -29,7 +29,7 @@ function heartbeatError(context: GroupContext, request: HeartbeatRequest): numbe
   const group = context.groups.get(groupId);
   if (group === undefined) return errorCode.UNKNOWN_MEMBER_ID;
   if (group.state === 'Dead') return errorCode.COORDINATOR_NOT_AVAILABLE;
-  const refused = group.errorOf(memberId, groupInstanceId);
+  const refused = group.validateMember(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   if (generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   renewSession(context, group.member(memberId));
@@ -59,7 +59,7 @@ export function syncGroup(context: GroupContext, request: SyncGroupRequest, wait
 
 function syncError(group: ClassicGroup, request: SyncGroupRequest): number {
   if (group.state === 'Dead') return errorCode.COORDINATOR_NOT_AVAILABLE;
-  const refused = group.errorOf(request.memberId, request.groupInstanceId);
+  const refused = group.validateMember(request.memberId, request.groupInstanceId);
   if (refused !== 0) return refused;
   if (request.generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   const { protocolType, protocolName } = request;
@@ -144,7 +144,7 @@ function leave(context: GroupContext, group: ClassicGroup, { memberId, groupInst
     removePendingJoin(context, group, memberId);
     return 0;
   }
-  const refused = group.errorOf(memberId, groupInstanceId);
+  const refused = group.validateMember(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   evictMember(context, group, group.member(memberId));
   return 0;

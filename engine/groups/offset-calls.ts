@@ -119,7 +119,7 @@ function commitError(
   if (generationId < 0 && memberId === '' && groupInstanceId === null) {
     return isTransactional ? 0 : errorCode.UNKNOWN_MEMBER_ID;
   }
-  const refused = group.errorOf(memberId, groupInstanceId);
+  const refused = group.validateMember(memberId, groupInstanceId);
   if (refused !== 0) return refused;
   if (generationId !== group.generationId) return errorCode.ILLEGAL_GENERATION;
   return !isTransactional && group.state === 'CompletingRebalance' ? errorCode.REBALANCE_IN_PROGRESS : 0;

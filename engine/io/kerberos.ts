@@ -35,16 +35,16 @@ const queues = {
 
 /** Error codes of MIT's krb5.h, as offsets from the first. Those below 128 are also the codes of RFC 4120. */
 const firstErrorCode = -1_765_328_384;
-const causesOfBoth: Readonly<Record<number, KerberosCause>> = { 32: 'expired', 33: 'clockSkew', 37: 'clockSkew' };
-const causesOfServers: typeof causesOfBoth = {
-  ...causesOfBoth,
+const commonCauses: Readonly<Record<number, KerberosCause>> = { 32: 'expired', 33: 'clockSkew', 37: 'clockSkew' };
+const serverCauses: typeof commonCauses = {
+  ...commonCauses,
   31: 'staleServiceKey',
   35: 'otherService',
   44: 'staleServiceKey',
   45: 'staleServiceKey',
 };
-const causesOfClients: typeof causesOfBoth = {
-  ...causesOfBoth,
+const clientCauses: typeof commonCauses = {
+  ...commonCauses,
   6: 'unknownClient',
   7: 'unknownService',
   24: 'staleClientKey',
@@ -57,7 +57,7 @@ const causesOfClients: typeof causesOfBoth = {
   195: 'noCredentials',
 };
 /** Keyed by the major status codes GSS_S_NO_CRED and GSS_S_CREDENTIALS_EXPIRED. */
-const generalCauses: typeof causesOfBoth = { [7 << 16]: 'noCredentials', [11 << 16]: 'expired' };
+const generalCauses: typeof commonCauses = { [7 << 16]: 'noCredentials', [11 << 16]: 'expired' };
 
 function addonOrProblem(): KerberosAddon | string {
   const addon = kerberosAddon();
@@ -66,9 +66,9 @@ function addonOrProblem(): KerberosAddon | string {
   return `GSSAPI (Kerberos) needs MIT's library: install the package libgssapi-krb5-2 (Debian, Ubuntu) or krb5-libs (Red Hat, Alpine). ${addon.loadFailure}`;
 }
 
-function errorOf(operation: KerberosOperation, { major, minor, failure }: KerberosOutputs): KerberosError {
-  const causes = operation === 'accept' ? causesOfServers : operation.endsWith('wrap') ? {} : causesOfClients;
-  const cause = causes[minor - firstErrorCode] ?? (causes === causesOfClients ? generalCauses[major] : undefined);
+function toKerberosError(operation: KerberosOperation, { major, minor, failure }: KerberosOutputs): KerberosError {
+  const causes = operation === 'accept' ? serverCauses : operation.endsWith('wrap') ? {} : clientCauses;
+  const cause = causes[minor - firstErrorCode] ?? (causes === clientCauses ? generalCauses[major] : undefined);
   return new KerberosError(failure.toString(), cause);
 }
 
@@ -77,7 +77,7 @@ async function call(queue: Semaphore, operation: KerberosOperation, inputs: Kerb
   if (typeof addon === 'string') throw new KerberosError(addon);
   if (queue.waitingCount >= maxWaitingCalls) throw new KerberosError('too many authentications are waiting');
   const outputs = await queue.run(() => new Promise<KerberosOutputs>((done) => addon.call(operation, inputs, done)));
-  if (outputs.major !== 0) throw errorOf(operation, outputs);
+  if (outputs.major !== 0) throw toKerberosError(operation, outputs);
   return outputs;
 }
 

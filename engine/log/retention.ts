@@ -11,7 +11,7 @@ import { dataSuffixes, type Segment } from './segment.ts';
 import { writeSnapshots } from './state-files.ts';
 
 /** The other files of a deleted segment. */
-const besidesRecords = [...dataSuffixes.filter((suffix) => suffix !== fileSuffix.log), fileSuffix.snapshot];
+const auxiliarySuffixes = [...dataSuffixes.filter((suffix) => suffix !== fileSuffix.log), fileSuffix.snapshot];
 
 /** Advances the log start offset, after DeleteRecords or segment deletion. It never decreases or passes the log end. */
 export function advanceLogStart(state: LogState, offset: number): boolean {
@@ -226,7 +226,9 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
     segment.whenFree(() => state.disk.rename(path, path + fileSuffix.deleted, notingFailure(next)));
   };
   const removeRest = (segment: Segment, next: Finished) => {
-    const suffixes = besidesRecords.filter((suffix) => segment.mayHaveAborts || suffix !== fileSuffix.transactionIndex);
+    const suffixes = auxiliarySuffixes.filter(
+      (suffix) => segment.mayHaveAborts || suffix !== fileSuffix.transactionIndex,
+    );
     const removeOne = (suffix: string, each: Finished) => state.disk.remove(segment.path(suffix), notingFailure(each));
     eachInOrder(suffixes, removeOne, () => {
       segment.indexes = null;

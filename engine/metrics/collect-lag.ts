@@ -1,5 +1,5 @@
 import type { Exposition } from './exposition.ts';
-import { type GroupLag, type LagReport, lagOfAll, type PartitionLag } from './lag.ts';
+import { aggregateLag, type GroupLag, type LagReport, type PartitionLag } from './lag.ts';
 import type { MetricsSource } from './metrics-source.ts';
 
 interface Line {
@@ -71,7 +71,7 @@ function write(
 
 function lineOf({ group, isShare }: GroupLag, partitions: readonly PartitionLag[], ...place: Line['labels']): Line {
   const offset = partitions.reduce((sum, each) => sum + each.offset, 0);
-  return { labels: [group, ...place], isShare, offset, ...lagOfAll(partitions) };
+  return { labels: [group, ...place], isShare, offset, ...aggregateLag(partitions) };
 }
 
 function withLargestLag(lines: readonly Line[], max: number): readonly Line[] {

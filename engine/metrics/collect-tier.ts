@@ -1,4 +1,4 @@
-import { type TierMetrics, tierTroubles } from '../protocol/tier-report.ts';
+import { type TierMetrics, tierFailureMessages } from '../protocol/tier-report.ts';
 import type { Exposition } from './exposition.ts';
 import type { MetricsSource } from './metrics-source.ts';
 
@@ -31,7 +31,7 @@ export function collectTier(out: Exposition, source: MetricsSource): void {
     for (const [topic, figures] of report.topics) out.sample(figures[figure], topic);
   }
   out.begin('millrace_tier_failing');
-  for (const work of Object.keys(tierTroubles)) {
+  for (const work of Object.keys(tierFailureMessages)) {
     out.sample(Number(report.problems.some((problem) => problem.work === work)), work);
   }
   out.single('millrace_tier_copy_throttled_seconds_total', report.copyThrottledMs / 1000);

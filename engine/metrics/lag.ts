@@ -42,7 +42,7 @@ export function lagAt(position: GroupPosition, unread: UnreadInfo | undefined, w
 }
 
 /** The total lag in records and the maximum lag in seconds, over the known values. */
-export function lagOfAll(partitions: readonly PartitionLag[]): Pick<PartitionLag, 'records' | 'seconds'> {
+export function aggregateLag(partitions: readonly PartitionLag[]): Pick<PartitionLag, 'records' | 'seconds'> {
   let records: number | null = null;
   let seconds: number | null = null;
   for (const each of partitions) {
@@ -62,6 +62,6 @@ export function mergeGroups(parts: readonly GroupLag[]): GroupLag[] {
 }
 
 export function totalsOf({ group, isShare, members, partitions }: GroupLag): GroupTotals {
-  const { records, seconds } = lagOfAll(partitions);
+  const { records, seconds } = aggregateLag(partitions);
   return { group, isShare, members, records: records ?? 0, seconds };
 }

@@ -9,7 +9,7 @@ import { textHash } from '../base/text-hash.ts';
 const places = 1 << 15;
 /** The index of the waiting connection count, which follows the total and the per-address counts. */
 const waitingAt = places + 1;
-const wordsEach = places + 2;
+const wordsPerShard = places + 2;
 /** How many slots are tried for an address. If all are taken it shares one, and both addresses are limited together. */
 const maxProbes = 64;
 
@@ -42,14 +42,14 @@ export class ConnectionCounts {
   }
 
   static allocate(shards: number): SharedArrayBuffer {
-    return new SharedArrayBuffer(((shards + 1) * wordsEach + places) * 4);
+    return new SharedArrayBuffer(((shards + 1) * wordsPerShard + places) * 4);
   }
 
   /** Subtracts the connections of a dead shard. */
   static forget(buffer: SharedArrayBuffer, shard: number): void {
     const words = new Int32Array(buffer);
     const own = ownStart(shard);
-    for (let at = 0; at < wordsEach; at++) Atomics.sub(words, at, Atomics.exchange(words, own + at, 0));
+    for (let at = 0; at < wordsPerShard; at++) Atomics.sub(words, at, Atomics.exchange(words, own + at, 0));
   }
 
   /** Transfers a connection's count from one shard to another. */
@@ -164,7 +164,7 @@ export class ConnectionCounts {
 }
 
 function ownStart(shard: number): number {
-  return (shard + 1) * wordsEach;
+  return (shard + 1) * wordsPerShard;
 }
 
 /** The index of an address's count. Slot owners are stored after all the counts, as a hash, or 0 for a free slot. */

@@ -4,7 +4,7 @@ import * as shape from '../base/json-shapes.ts';
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
 
 /** The consequence of a failure in each kind of work. */
-export const tierTroubles: Readonly<Record<TierWork, string>> = {
+export const tierFailureMessages: Readonly<Record<TierWork, string>> = {
   copy: 'segments cannot be uploaded to tiered storage, and stay on disk',
   delete: 'segments cannot be deleted from tiered storage',
   read: 'tiered storage cannot be read',
@@ -96,7 +96,7 @@ const tierStatusShape = shape.fields<TierStatus>({
   total: figuresShape,
   problems: shape.listOf(
     shape.fields<TierProblem>({
-      work: shape.oneOf(...(Object.keys(tierTroubles) as TierWork[])),
+      work: shape.oneOf(...(Object.keys(tierFailureMessages) as TierWork[])),
       reason: shape.text,
       message: shape.text,
       sinceMs: shape.number,

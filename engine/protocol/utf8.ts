@@ -6,7 +6,7 @@ const replacement = 0xfffd;
 /** Longest string of the protocol, in bytes. */
 export const maxStringBytes = 0x7fff;
 /** The maximum number of arguments per String.fromCharCode call, far below any engine's limit. */
-const unitsACall = 4096;
+const maxCodeUnitsPerCall = 4096;
 /** Up to this length, concatenating characters one by one is faster than a single call with all of them. */
 const shortBytes = 12;
 
@@ -44,8 +44,8 @@ export function decodeInterned(bytes: Uint8Array, start: number, end: number): s
 
 function fromUnits(units: ArrayLike<number>, start: number, end: number): string {
   let text = '';
-  for (let from = start; from < end; from += unitsACall) {
-    const slice = (units as Uint8Array | Uint16Array).subarray(from, Math.min(end, from + unitsACall));
+  for (let from = start; from < end; from += maxCodeUnitsPerCall) {
+    const slice = (units as Uint8Array | Uint16Array).subarray(from, Math.min(end, from + maxCodeUnitsPerCall));
     text += String.fromCharCode.apply(null, slice as unknown as number[]);
   }
   return text;

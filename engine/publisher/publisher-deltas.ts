@@ -42,7 +42,11 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
 }
 
 /** Builds the deltas that add more partitions after a full delta. */
-export function furtherDeltas(image: CommittedView, rows: readonly ShardRows[], imageOffset: Offset): ShardDelta[] {
+export function additionalPartitionDeltas(
+  image: CommittedView,
+  rows: readonly ShardRows[],
+  imageOffset: Offset,
+): ShardDelta[] {
   const common = {
     imageOffset,
     imageEpoch: image.epoch,

@@ -5,7 +5,7 @@ import type { PublisherMessage, ShardDelta } from '../metadata/delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { ColumnPublisher } from './publisher-columns.ts';
-import { type DeltaParts, fullDeltas, furtherDeltas, incrementalDeltas } from './publisher-deltas.ts';
+import { additionalPartitionDeltas, type DeltaParts, fullDeltas, incrementalDeltas } from './publisher-deltas.ts';
 import { WholeImage } from './whole-image.ts';
 
 export interface PublisherOptions {
@@ -180,7 +180,7 @@ export class Publisher {
     const rows = this.#columns.create(whole.next());
     whole.advance();
     if (whole.isDone) this.#sentOffset = whole.offset;
-    if (this.#hasStarted) return furtherDeltas(this.#options.image.committed, rows, this.#sentOffset);
+    if (this.#hasStarted) return additionalPartitionDeltas(this.#options.image.committed, rows, this.#sentOffset);
     this.#hasStarted = true;
     return fullDeltas(this.#parts(), rows, this.#sentOffset);
   }

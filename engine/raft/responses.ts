@@ -78,7 +78,7 @@ function spreadMs(core: RaftCore): number {
 
 /** A candidate that can no longer win backs off for a random time, so that it does not compete with others. */
 function backOffIfElectionLost(core: RaftCore, role: Extract<RaftCore['role'], { name: 'candidate' }>): void {
-  if (!role.ballot.hopeless || role.backoffUntilMs >= 0) return;
+  if (!role.ballot.isMajorityUnreachable || role.backoffUntilMs >= 0) return;
   role.backoffUntilMs = core.nowMs + core.random.below(Math.max(1, core.options.electionBackoffMaxMs));
 }
 

@@ -211,7 +211,7 @@ export class Ballot {
   }
 
   /** The election is lost, unless a voter that did not respond can be reached soon. */
-  get hopeless(): boolean {
+  get isMajorityUnreachable(): boolean {
     const { voters, majority } = this.#voters;
     return voters.length - this.#rejected.size - this.#silent.size < majority;
   }

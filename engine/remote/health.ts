@@ -2,7 +2,7 @@ import { InvariantError } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { StoreError } from '../base/object-store.ts';
-import { type TierProblem, type TierWork, tierTroubles } from '../protocol/tier-report.ts';
+import { type TierProblem, type TierWork, tierFailureMessages } from '../protocol/tier-report.ts';
 import { UnlistedSegments } from './missing-offsets.ts';
 
 /** One kind of work logs a failure at most this often. */
@@ -50,7 +50,7 @@ export class TierHealth {
       return;
     }
     const fields = { reason, cause: message, ...(subject !== '' && { partition: subject }) };
-    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, tierTroubles[work]);
+    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, tierFailureMessages[work]);
     this.logged.set(work, { atMs, unloggedCount: 0, isOpen: true });
   }
 

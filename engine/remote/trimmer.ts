@@ -15,7 +15,7 @@ const slack = { records: 1000, perSegment: 8 } as const;
  */
 const fewRecordsMs = 180_000;
 /** The maximum number of a partition's segments whose events are rewritten in one round. */
-const repeatsAtOnce = 1000;
+const maxSegmentsPerRewrite = 1000;
 
 interface Usage {
   segmentCount: number;
@@ -76,7 +76,7 @@ export class Trimmer {
         each.state === segmentState.copyFinished &&
         matchingEndOffset(each, view) === each.endOffset,
     );
-    await metadata.publish(view.term, old.slice(0, repeatsAtOnce).flatMap(finishedEvents));
+    await metadata.publish(view.term, old.slice(0, maxSegmentsPerRewrite).flatMap(finishedEvents));
   }
 
   private measure(): void {

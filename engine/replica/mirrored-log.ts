@@ -26,7 +26,7 @@ const replicationCheckMs = 20;
 /** The partition must be open, online and led by this broker. */
 export function alterMirroredLog(partition: Partition, request: Request, change: MirroredLogChange, done: Done): void {
   const { action } = request;
-  const error = errorOf(partition, request);
+  const error = validateRequest(partition, request);
   if (error !== null) done(error);
   else if (action === mirrorAction.describe) describe(partition, done);
   else if (action === mirrorAction.stop) stop(partition, Math.max(request.timeoutMs, 0), done);
@@ -37,7 +37,7 @@ export function alterMirroredLog(partition: Partition, request: Request, change:
 }
 
 /** Errors about the mirror are retriable, because this broker may not have the latest metadata yet. */
-function errorOf(partition: Partition, { mirror: name, action }: Request): MirroredLog | null {
+function validateRequest(partition: Partition, { mirror: name, action }: Request): MirroredLog | null {
   const code = partition.readError(-1) || (partition.log.failure === null ? 0 : errorCode.KAFKA_STORAGE_ERROR);
   if (code !== 0) return mirroredLogError(code);
   const { mirror } = partition;
@@ -88,7 +88,7 @@ function append(partition: Partition, { batches, offset }: MirroredLogChange, do
   };
   if (fault !== null) done(mirroredLogError(errorCode.INVALID_RECORD, `A batch was rejected: ${fault}.`));
   else if (begin >= 0)
-    changeLog(partition, (finished) => beginInside(partition, begin, batches, finished), staged, done);
+    changeLog(partition, (finished) => startLogInsideBatch(partition, begin, batches, finished), staged, done);
   else {
     stageCopies(partition, batches);
     staged();
@@ -96,7 +96,7 @@ function append(partition: Partition, { batches, offset }: MirroredLogChange, do
 }
 
 /** The empty log starts inside the first batch. It is held meanwhile, so that no reader sees its offsets decrease. */
-function beginInside(partition: Partition, baseOffset: number, batches: Uint8Array, finished: Finished): void {
+function startLogInsideBatch(partition: Partition, baseOffset: number, batches: Uint8Array, finished: Finished): void {
   const { log } = partition;
   const { logStartOffset } = log;
   const stage = (next: Finished): void => {

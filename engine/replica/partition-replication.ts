@@ -27,7 +27,7 @@ export interface InheritedState {
 export class PartitionReplication {
   private readonly partition: Partition;
   private readonly unreplicated: WaitingAppends;
-  private readonly deletions: WaitingDeletions;
+  private readonly waitingDeletions: WaitingDeletions;
   private currentRole: ReplicaRole = 'follower';
   private epoch = -1;
   private assignment: Assignment | null = null;
@@ -40,7 +40,7 @@ export class PartitionReplication {
   constructor(partition: Partition, inherited?: InheritedState) {
     this.partition = partition;
     this.unreplicated = new WaitingAppends(partition.host.clock);
-    this.deletions = new WaitingDeletions(partition.host.clock, () => this.lowWatermark);
+    this.waitingDeletions = new WaitingDeletions(partition.host.clock, () => this.lowWatermark);
     this.followers = inherited?.leadership ?? null;
     this.markersKnownMs = inherited?.markersKnownSinceMs ?? 0;
   }
@@ -69,7 +69,7 @@ export class PartitionReplication {
   }
 
   get hasWaitingRequests(): boolean {
-    return !this.unreplicated.isEmpty || !this.deletions.isEmpty;
+    return !this.unreplicated.isEmpty || !this.waitingDeletions.isEmpty;
   }
 
   /** Returns whether the role or the epoch is new. `beginLeaderEpoch` follows as soon as the log is open. */
@@ -112,7 +112,7 @@ export class PartitionReplication {
   failWaiting(code: number): void {
     this.lagCount = 0;
     this.unreplicated.failAll(code);
-    this.deletions.failAll(code);
+    this.waitingDeletions.failAll(code);
   }
 
   /** As a follower: a fetch response of the leader in `leaderEpoch` had this high watermark and log start offset. */
@@ -139,7 +139,7 @@ export class PartitionReplication {
     }
     if (followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
     this.advanceHighWatermark();
-    this.deletions.check();
+    this.waitingDeletions.check();
     return 0;
   }
 
@@ -148,7 +148,7 @@ export class PartitionReplication {
     const { log } = this.partition;
     return (
       log.highWatermark === log.logEndOffset &&
-      this.deletions.isEmpty &&
+      this.waitingDeletions.isEmpty &&
       this.followers?.maximalIsr.includes(id) === true
     );
   }
@@ -166,7 +166,7 @@ export class PartitionReplication {
   /** Calls `done` when no live replica has records below `offset`. */
   awaitDeletion(offset: number, timeoutMs: number, done: DeletionDone): void {
     if (this.currentRole !== 'leader') done(errorCode.NOT_LEADER_OR_FOLLOWER, -1);
-    else this.deletions.add(offset, timeoutMs, done);
+    else this.waitingDeletions.add(offset, timeoutMs, done);
     this.partition.followerWaiters.fireWatches();
   }
 

@@ -27,7 +27,7 @@ export function restoreStep(partition: Partition, step: RestoreBatchesRequest, d
     done(code === 0 ? responseOf(partition, wait.endOffset) : restoreError(code));
   const wait = new Append(emptyBytes, 0, 0, -1, { written: () => {}, completed }, 0, Math.max(step.timeoutMs, 0));
   wait.origin = 'replication';
-  const error = errorOf(partition, step, wait);
+  const error = validateRequest(partition, step, wait);
   if (error !== null) {
     done(error);
     return;
@@ -57,7 +57,7 @@ function responseOf(partition: Partition, endOffset: number): RestoreBatchesResp
   return { errorCode: 0, errorMessage: null, endOffset, isReplicated: isReplicated(partition, endOffset) };
 }
 
-function errorOf(
+function validateRequest(
   partition: Partition,
   { source, topic }: RestoreBatchesRequest,
   wait: Append,

@@ -199,7 +199,7 @@ export class ShardReplicas implements PartitionSource {
 
   /**
    * Runs in `Slices` once the node's logs are located. Opens the logs that must be reconciled with other replicas, and
-   * those that were being moved. Logs that need recovery wait for `recovered`. `directoryIds` holds the known log
+   * those that were being moved. Logs that need recovery wait for `onLogRecovered`. `directoryIds` holds the known log
    * directory IDs.
    */
   *start(directoryIds: readonly (DirectoryId | undefined)[] = []): Generator<void> {
@@ -233,7 +233,7 @@ export class ShardReplicas implements PartitionSource {
   }
 
   /** Wakes a replica after its log is recovered, unless it has no other replicas or may stay asleep. */
-  private recovered({ identity: { row }, isOnline }: Partition): void {
+  private onLogRecovered({ identity: { row }, isOnline }: Partition): void {
     if (isOnline && this.mustOpen(row, true)) this.wake(row);
   }
 
@@ -415,13 +415,13 @@ export class ShardReplicas implements PartitionSource {
     for (const partition of open) {
       // It may have been removed meanwhile.
       if (partition.published.isForgotten) closed();
-      else this.closeOpen(partition, failedDirectories, closed);
+      else this.closeOpenPartition(partition, failedDirectories, closed);
       yield;
     }
     closed();
   }
 
-  private closeOpen(partition: Partition, failedDirectories: Set<number>, closed: () => void): void {
+  private closeOpenPartition(partition: Partition, failedDirectories: Set<number>, closed: () => void): void {
     partition.endAppends(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.names.run(partition.name, (release) => {
       flushAndClose(partition, this.moves, (failed) => {
@@ -442,7 +442,7 @@ export class ShardReplicas implements PartitionSource {
     );
     this.partitions.set(row, partition);
     // Retention or a request may open the log before recovery reaches it.
-    if (this.unrecovered.delete(row)) partition.whenOpen(() => this.recovered(partition));
+    if (this.unrecovered.delete(row)) partition.whenOpen(() => this.onLogRecovered(partition));
     this.sleepManager?.made(partition);
     const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);

@@ -2,7 +2,7 @@
  * Where every word of shared memory lies. Positions are in Int32 words of the buffer that they describe. Words that
  * different threads write are two cache lines apart, because CPUs fetch lines in pairs.
  */
-const apartWords = 32;
+const cachePaddingWords = 32;
 
 /** A descriptor is one cache line. */
 export const descriptorWords = 16;
@@ -10,9 +10,9 @@ export const descriptorWords = 16;
 /** Ring: the producer writes `tail`, the consumer `head`; `slots` is written once, before the ring is handed over. */
 export const ringWord = {
   tail: 0,
-  head: apartWords,
-  slots: 2 * apartWords,
-  descriptors: 3 * apartWords,
+  head: cachePaddingWords,
+  slots: 2 * cachePaddingWords,
+  descriptors: 3 * cachePaddingWords,
 } as const;
 
 export function ringBytes(slots: number): number {
@@ -47,7 +47,7 @@ export const refsPerReturn = descriptorWords - chunkReturnWord.refs;
  * Doorbells: for each thread its state, a word with a bit for each peer that has published descriptors, and the token
  * that wakes it (0: it waits on its state).
  */
-export const doorbellStrideWords = apartWords;
+export const doorbellStrideWords = cachePaddingWords;
 export const doorbellSendersWord = 1;
 export const doorbellTokenWord = 2;
 export const doorbellState = { awake: 0, asleep: 1 } as const;

@@ -151,7 +151,7 @@ class ClientAccess implements Access {
 
   allowsSome(operation: AclOperation, resource: AclResource): boolean {
     const { authorizer, requester } = this;
-    const code = codeOf(operation, resource) | ofSome;
+    const code = codeOf(operation, resource) | anyResourceFlag;
     let isAllowed = this.decisions.get(code)?.get('');
     if (isAllowed === undefined) {
       isAllowed = authorizer.decideSome(requester, operation, resource);
@@ -172,7 +172,7 @@ class ClientAccess implements Access {
   }
 }
 
-const ofSome = 1 << 8;
+const anyResourceFlag = 1 << 8;
 
 function codeOf(operation: AclOperation, resource: AclResource): number {
   return (aclOperation[operation] << 4) | aclResource[resource];

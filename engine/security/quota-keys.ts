@@ -10,13 +10,13 @@ export type QuotaKey =
 
 export const quotaEntity = { user: 'user', client: 'client-id', ip: 'ip' } as const;
 
-const ofClients: ReadonlySet<string> = new Set<QuotaKey>([
+const clientQuotaKeys: ReadonlySet<string> = new Set<QuotaKey>([
   'producer_byte_rate',
   'consumer_byte_rate',
   'request_percentage',
   'controller_mutation_rate',
 ]);
-const ofAddresses: ReadonlySet<string> = new Set<QuotaKey>(['connection_creation_rate']);
+const ipQuotaKeys: ReadonlySet<string> = new Set<QuotaKey>(['connection_creation_rate']);
 
 /** The quota keys that an entity may have, or an error message for an invalid entity. */
 export function keysOfEntity(types: readonly string[]): ReadonlySet<string> | string {
@@ -26,8 +26,8 @@ export function keysOfEntity(types: readonly string[]): ReadonlySet<string> | st
     const isKnown = type === quotaEntity.user || type === quotaEntity.client || type === quotaEntity.ip;
     if (!isKnown) return `Unhandled client quota entity type: ${type}`;
   }
-  if (!types.includes(quotaEntity.ip)) return ofClients;
-  if (types.length === 1) return ofAddresses;
+  if (!types.includes(quotaEntity.ip)) return clientQuotaKeys;
+  if (types.length === 1) return ipQuotaKeys;
   return 'Invalid quota entity combination, IP entity should not be combined with User or ClientId';
 }
 

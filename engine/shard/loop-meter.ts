@@ -6,7 +6,7 @@ import type { LoopTimes } from './shard-start.ts';
 export class LoopMeter {
   private last: LoopTimes | undefined;
 
-  note(times: LoopTimes, metrics: Metrics, pulse: Pulse): void {
+  update(times: LoopTimes, metrics: Metrics, pulse: Pulse): void {
     const { last } = this;
     const busyMs = times.busyMs - (last?.busyMs ?? 0);
     const idleMs = times.idleMs - (last?.idleMs ?? 0);

@@ -222,7 +222,7 @@ export class Shard {
       ...this.shares.gauges(),
     });
     const loop = this.environment.loopTimes?.();
-    if (loop !== undefined) this.loopMeter.note(loop, this.metrics, this.pulse);
+    if (loop !== undefined) this.loopMeter.update(loop, this.metrics, this.pulse);
   }
 
   stats(): ShardStats {

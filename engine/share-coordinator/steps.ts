@@ -25,7 +25,7 @@ const maxBatches = 40_000;
 const done = stateResult(0);
 
 export function decideStep(step: StateStep, state: ShareState | undefined, facts: StepContext): StepDecision {
-  const refused = errorOf(step, state, facts);
+  const refused = validateStep(step, state, facts);
   if (refused !== null) return { result: refused };
   const { key } = step;
   switch (step.op) {
@@ -62,7 +62,7 @@ export function decideStep(step: StateStep, state: ShareState | undefined, facts
 }
 
 /** In the order of Apache Kafka's checks. */
-function errorOf(step: StateStep, state: ShareState | undefined, facts: StepContext): StateResult | null {
+function validateStep(step: StateStep, state: ShareState | undefined, facts: StepContext): StateResult | null {
   const invalid = (reason: string): StateResult => stateResult(errorCode.INVALID_REQUEST, reason);
   const { groupId, topicId, partition } = step.key;
   const { leaderEpoch, stateEpoch }: Partial<StateWrite> = step.op === 'write' ? step.change : { ...noEpochs, ...step };

@@ -3,7 +3,7 @@ import { type Logger, loggerOf } from '../base/logger.ts';
 import { textHash } from '../base/text-hash.ts';
 
 /** The maximum number of similar log lines per minute. */
-const linesAMinute = {
+const maxLinesPerMinute = {
   /** With the same message, client and reason. */
   same: 1,
   /** With the same message and client, or the same message and no client. */
@@ -14,7 +14,7 @@ const linesAMinute = {
 
 const minuteMs = 60_000;
 const minuteAt = 0;
-const leftOutAt = 1;
+const suppressedCountAt = 1;
 const firstCount = 2;
 /** Counters of lines. Two kinds of line that share a counter are limited together. */
 const counters = 4096;
@@ -68,7 +68,7 @@ export class ClientLog implements Logger {
     const minute = Math.floor(this.nowMs() / minuteMs) | 0;
     const known = Atomics.load(words, minuteAt);
     if (known === minute || Atomics.compareExchange(words, minuteAt, known, minute) !== known) return;
-    const lines = Atomics.exchange(words, leftOutAt, 0);
+    const lines = Atomics.exchange(words, suppressedCountAt, 0);
     for (let at = firstCount; at < words.length; at++) Atomics.store(words, at, 0);
     if (lines > 0) this.logger.warn({ lines }, 'log lines about clients were suppressed in the last minute');
   }
@@ -81,11 +81,11 @@ export class ClientLog implements Logger {
     const ofClient = counterOf(`${message}\n${client}`);
     const same = client === '' || reason === undefined ? -1 : counterOf(`${message}\n${client}\n${reason}`);
     if (
-      Atomics.load(words, ofMessage) >= linesAMinute.ofMessage ||
-      Atomics.load(words, ofClient) >= linesAMinute.ofClient ||
-      (same >= 0 && Atomics.load(words, same) >= linesAMinute.same)
+      Atomics.load(words, ofMessage) >= maxLinesPerMinute.ofMessage ||
+      Atomics.load(words, ofClient) >= maxLinesPerMinute.ofClient ||
+      (same >= 0 && Atomics.load(words, same) >= maxLinesPerMinute.same)
     ) {
-      Atomics.add(words, leftOutAt, 1);
+      Atomics.add(words, suppressedCountAt, 1);
       return false;
     }
     // Only written lines are counted, so that one client cannot use up the lines of others.

@@ -12,7 +12,7 @@ import {
   schemaCheckKeys,
   topicKeys,
 } from '../../engine/metadata/config/definitions.ts';
-import { keysOfStart } from '../../engine/metadata/config/effect.ts';
+import { startupOnlyKeys } from '../../engine/metadata/config/effect.ts';
 import { builtInClasses } from '../../engine/metadata/config/guard-classes.ts';
 import { groupSynonym, topicSynonyms } from '../../engine/metadata/config/synonyms.ts';
 import { type ConfigKey, valueToString } from '../../engine/metadata/config/types.ts';
@@ -59,7 +59,7 @@ const introduction = [
 
 function brokerSection(keys: readonly ConfigKey[]): string[] {
   return keys.flatMap((key) => {
-    const mode = keysOfStart.has(key.name) ? 'read-only' : key.mode;
+    const mode = startupOnlyKeys.has(key.name) ? 'read-only' : key.mode;
     return entry(key, [...common(key), `update mode: ${mode}`]);
   });
 }

@@ -4,7 +4,7 @@ import { remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
 import { readTierStatus } from '../../../client/tier-status.ts';
 import { remoteMetadataTopic } from '../../../engine/metadata/image/states.ts';
 import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { type TierProblem, type TierStatus, tierTroubles } from '../../../engine/protocol/tier-report.ts';
+import { type TierProblem, type TierStatus, tierFailureMessages } from '../../../engine/protocol/tier-report.ts';
 import type { Row } from '../context.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 
@@ -54,7 +54,7 @@ function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
 
 function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Diagnostic {
   return {
-    what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierTroubles[work]}: ${message}`,
+    what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierFailureMessages[work]}: ${message}`,
     advice: `${advices[reason] ?? "See the broker's log for details."} The broker keeps trying.`,
   };
 }

@@ -23,7 +23,7 @@ export const shorthands: Readonly<Record<string, CharacterClass>> = {
   w: charactersIn('A-Za-z0-9_'),
 };
 
-const ofAscii: Readonly<Record<string, string>> = {
+const posixClasses: Readonly<Record<string, string>> = {
   ASCII: '\\0-\\x7f',
   Alnum: '0-9A-Za-z',
   Alpha: 'A-Za-z',
@@ -39,7 +39,7 @@ const ofAscii: Readonly<Record<string, string>> = {
   XDigit: '0-9A-Fa-f',
 };
 
-const ofJava: Readonly<Record<string, string>> = {
+const javaClasses: Readonly<Record<string, string>> = {
   L1: '\\0-\\xff',
   LD: '\\p{L}\\p{Nd}',
   all: '\\0-\\u{10ffff}',
@@ -73,7 +73,7 @@ const binary: Readonly<Record<string, string>> = {
 
 const category = /^(?:C[cfnos]?|L[Clmotu]?|M[cen]?|N[dlo]?|P[cdefios]?|S[ckmo]?|Z[lps]?)$/;
 const anyCase: readonly (readonly [names: RegExp, set: string])[] = [
-  [/^(?:Lower|Upper)$/, ofAscii.Alpha!],
+  [/^(?:Lower|Upper)$/, posixClasses.Alpha!],
   [/^(?:(?:Is|gc=|general_category=)?L[ltu])$/, '\\p{Lu}\\p{Ll}\\p{Lt}'],
   [/^(?:Is(?:low|upp|titl)ercase|Istitlecase|java(?:Lower|Upper|Title)Case)$/i, '\\p{Lowercase}\\p{Uppercase}\\p{Lt}'],
 ];
@@ -93,18 +93,18 @@ function setOf(name: string): string | undefined {
   const [, key, value] = /^([^=]+)=(.+)$/.exec(name) ?? [];
   if (key !== undefined && value !== undefined) {
     if (/^(?:sc|script)$/i.test(key)) return script(value);
-    return /^(?:gc|general_category)$/i.test(key) ? ofCategory(value) : undefined;
+    return /^(?:gc|general_category)$/i.test(key) ? categoryClass(value) : undefined;
   }
   const [, rest] = /^Is(.+)$/.exec(name) ?? [];
-  if (rest === undefined) return ownValue(ofAscii, name) ?? ownValue(ofJava, name) ?? ofCategory(name);
-  return ownValue(binary, rest.toUpperCase()) ?? ofCategory(rest) ?? script(rest);
+  if (rest === undefined) return ownValue(posixClasses, name) ?? ownValue(javaClasses, name) ?? categoryClass(name);
+  return ownValue(binary, rest.toUpperCase()) ?? categoryClass(rest) ?? script(rest);
 }
 
 function ownValue(table: Readonly<Record<string, string>>, name: string): string | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }
 
-function ofCategory(name: string): string | undefined {
+function categoryClass(name: string): string | undefined {
   return category.test(name) ? `\\p{${name}}` : undefined;
 }
 

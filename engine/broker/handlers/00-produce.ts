@@ -25,7 +25,7 @@ import { ProduceCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { throttle } from '../throttle.ts';
-import { errorOf, type TransactionParticipant, verifyTransaction } from '../verify-transaction.ts';
+import { type TransactionParticipant, toClientErrorCode, verifyTransaction } from '../verify-transaction.ts';
 
 /**
  * Produce, versions 3 to 13. (ApiVersions also advertises 0 to 2, because old clients look for them.) Topic IDs replace
@@ -143,7 +143,9 @@ class ServedProduce extends ProduceCall {
       const topicRow = byId
         ? topics.findById(this.bytes, nameStart)
         : topics.findByName(this.bytes, nameStart, nameBytes);
-      const code = mayUseId ? this.errorOf(topicRow, byId, access) : errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+      const code = mayUseId
+        ? this.authorizeTopic(topicRow, byId, access)
+        : errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
       while (view.nextPartition()) {
         if (code === 0) this.planPartition(topicRow, byId);
         else this.results = appended(this.results, new PartitionResult(view.partition, code));
@@ -152,7 +154,7 @@ class ServedProduce extends ProduceCall {
   }
 
   /** 0, or the error code if the sender may not write to the current topic, whether or not the topic exists. */
-  private errorOf(topicRow: TopicRow, byId: boolean, access: Access): number {
+  private authorizeTopic(topicRow: TopicRow, byId: boolean, access: Access): number {
     if (access.isFree || (byId && topicRow < 0)) return 0;
     const { topicNameStart: start, topicNameBytes: length } = view;
     const name = topicRow < 0 ? decodeUtf8(this.bytes, start, start + length) : this.services.topics.nameOf(topicRow);
@@ -245,7 +247,7 @@ class ServedProduce extends ProduceCall {
     const transactionVersion = adds ? 2 : 0;
     for (const [index, { from, result, shard, length }] of transactional.entries()) {
       const isSame = batchProducerId(bytes, from) === producerId && batchProducerEpoch(bytes, from) === epoch;
-      const refused = errorOf(codes[index]!, participant, knowsAbortable);
+      const refused = toClientErrorCode(codes[index]!, participant, knowsAbortable);
       const code = isSame ? refused : errorCode.INVALID_PRODUCER_ID_MAPPING;
       const isRetriable = code === errorCode.NOT_ENOUGH_REPLICAS || code === errorCode.CONCURRENT_TRANSACTIONS;
       if (code !== 0 && !isRetriable) {

@@ -28,7 +28,7 @@ type Topic = Init<MetadataResponseTopic>;
  * `auto.create.topics.enable` allow it, and the response waits for that. Version 0 has no field for offline replicas,
  * so it omits them and sets the partition's error code.
  */
-const noneAsksForAll = 0;
+const emptyMeansAllVersion = 0;
 const offlineLeftOut = 0;
 const listenerErrorsSince = 6;
 const idsSince = 12;
@@ -76,7 +76,7 @@ function refused(name: string | null, topicId: string, version: number): Init<Me
 }
 
 function isAllTopics(request: MetadataRequest, version: number): boolean {
-  return request.topics === null || (version === noneAsksForAll && request.topics.length === 0);
+  return request.topics === null || (version === emptyMeansAllVersion && request.topics.length === 0);
 }
 
 /** The requested names, each once; none if the request has ids. */

@@ -18,7 +18,7 @@ const fencedSince = 4;
 export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, context, services, respond) => {
   const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch: epoch } = request;
   const refuse = (code: number): void => respond({ errorCode: code, producerEpoch: none.epoch });
-  const code = errorOf(request, services);
+  const code = validateRequest(request, services);
   if (code !== 0) refuse(code);
   else if (transactionalId === null) {
     services.producerIds.take((failure, freshId) => {
@@ -34,7 +34,7 @@ export const handleInitProducerId: HandlerOf<'InitProducerId'> = (request, conte
   }
 };
 
-function errorOf(request: InitProducerIdRequest, services: BrokerServices): number {
+function validateRequest(request: InitProducerIdRequest, services: BrokerServices): number {
   const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;
   if ((producerId === none.id) !== (producerEpoch === none.epoch)) return errorCode.INVALID_REQUEST;
   if (transactionalId === null) return 0;

@@ -6,7 +6,7 @@ import type { Init } from '../../protocol/types.ts';
 import { groupPartitionCount } from '../ask-groups.ts';
 import { offsetsTopic } from '../group-requests.ts';
 import type { HandlerOf } from '../handler.ts';
-import { errorOf, verifyTransaction } from '../verify-transaction.ts';
+import { toClientErrorCode, verifyTransaction } from '../verify-transaction.ts';
 import { commitOffsets } from './08-offset-commit.ts';
 
 /**
@@ -18,7 +18,7 @@ const abortableSince = 4;
 const addsSince = 5;
 const idsSince = 6;
 /** Versions of OffsetCommit with the same topics and errors. */
-const likeCommit = { names: 9, ids: 10 } as const;
+const equivalentCommitVersion = { names: 9, ids: 10 } as const;
 
 export const handleTxnOffsetCommit: HandlerOf<'TxnOffsetCommit'> = (request, context, services, respond) => {
   const { transactionalId, producerId, producerEpoch: epoch, groupId, topics } = request;
@@ -46,13 +46,13 @@ export const handleTxnOffsetCommit: HandlerOf<'TxnOffsetCommit'> = (request, con
     [{ topic: offsetsTopic, partitions }],
     ([code = 0], verifiedAtMs) => {
       if (code !== 0) {
-        const refused = errorOf(code, participant, context.version >= abortableSince);
+        const refused = toClientErrorCode(code, participant, context.version >= abortableSince);
         respond(
           everywhere(refused === errorCode.NOT_ENOUGH_REPLICAS ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : refused),
         );
         return;
       }
-      const version = context.version >= idsSince ? likeCommit.ids : likeCommit.names;
+      const version = context.version >= idsSince ? equivalentCommitVersion.ids : equivalentCommitVersion.names;
       const commit = {
         ...request,
         retentionTimeMs: -1n,

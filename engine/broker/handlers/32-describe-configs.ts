@@ -76,7 +76,7 @@ interface Rejection {
   readonly message: string;
 }
 
-const tooMuch = invalid(
+const tooManyConfigs = invalid(
   'The request asks for more configs than one response can hold. Ask for fewer resources at a time.',
 );
 
@@ -113,7 +113,7 @@ function* describeAll(request: DescribeConfigsRequest, context: Request, service
       includeSynonyms: request.includeSynonyms,
       includeDocumentation: request.includeDocumentation,
     };
-    const described = errorOf(resource, context, count) ?? describe(resource, services, options);
+    const described = resourceError(resource, context, count) ?? describe(resource, services, options);
     if ('code' in described) {
       yield { errorCode: described.code, errorMessage: described.message, resourceType, resourceName };
       continue;
@@ -126,10 +126,10 @@ function* describeAll(request: DescribeConfigsRequest, context: Request, service
 }
 
 /** Runs before anything is looked up. */
-function errorOf(resource: DescribeConfigsResource, { access }: Request, count: number): Rejection | null {
+function resourceError(resource: DescribeConfigsResource, { access }: Request, count: number): Rejection | null {
   const code = configError(access, 'DescribeConfigs', resource);
   if (code !== 0) return { code, message: errorMessage(code) };
-  return count < messageLimits.describedConfigs ? null : tooMuch;
+  return count < messageLimits.describedConfigs ? null : tooManyConfigs;
 }
 
 function describe(

@@ -2,16 +2,16 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { callerOf, callGroup } from '../ask-groups.ts';
-import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
+import { servesShareGroups, shareGroupIdError } from '../group-protocols.ts';
 import type { HandlerOf } from '../handler.ts';
 
 /** The length of a UUID in Java's text format. */
-const longestMemberId = 36;
+const maxMemberIdLength = 36;
 
 /** ShareGroupHeartbeat, version 1: the only request by which members of a share group (KIP-932) join, get partitions and leave. */
 export const handleShareGroupHeartbeat: HandlerOf<'ShareGroupHeartbeat'> = (request, context, services, respond) => {
   const caller = callerOf(context);
-  const fault = shareGroupIdFault(request.groupId) ?? validationError(request, caller.clientId);
+  const fault = shareGroupIdError(request.groupId) ?? validationError(request, caller.clientId);
   if (!servesShareGroups(services)) respond({ errorCode: errorCode.UNSUPPORTED_VERSION });
   else if (fault !== null) respond({ errorCode: errorCode.INVALID_REQUEST, errorMessage: fault });
   else {
@@ -22,7 +22,7 @@ export const handleShareGroupHeartbeat: HandlerOf<'ShareGroupHeartbeat'> = (requ
 
 function validationError(request: ShareGroupHeartbeatRequest, clientId: string): string | null {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;
-  if (memberId === '' || memberId.length > longestMemberId) return 'Invalid member id in the request.';
+  if (memberId === '' || memberId.length > maxMemberIdLength) return 'Invalid member id in the request.';
   if (memberId.trim() === '') return "MemberId can't be empty.";
   if (groupId.trim() === '') return "GroupId can't be empty.";
   if (rackId?.trim() === '') return "RackId can't be empty.";

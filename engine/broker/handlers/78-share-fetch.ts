@@ -16,11 +16,11 @@ import {
   type Acknowledged,
   acknowledge,
   continueSession,
-  errorOf,
   groupError,
   memberError,
   namedPartitions,
   ShareResponse,
+  shareError,
 } from '../share/share-request.ts';
 import { routesOf } from '../share/share-routes.ts';
 import { MemberSession, type PartitionById, shareEpoch } from '../share/share-sessions.ts';
@@ -39,11 +39,11 @@ export const handleShareFetch: HandlerOf<'ShareFetch'> = (request, context, serv
     const session = continueSession(request, services);
     if (session instanceof MemberSession) serve(call, session);
     else respond(session);
-  } else if (hasAcknowledgements(request)) respond(errorOf(errorCode.INVALID_REQUEST));
+  } else if (hasAcknowledgements(request)) respond(shareError(errorCode.INVALID_REQUEST));
   else {
     openSession(request.groupId!, request.memberId!, context.peer, services, (session) => {
       if (session === null) rejectSession(call);
-      else if (session.isOver) respond(errorOf(errorCode.SHARE_SESSION_NOT_FOUND));
+      else if (session.isOver) respond(shareError(errorCode.SHARE_SESSION_NOT_FOUND));
       else serve(call, session);
     });
   }
@@ -69,13 +69,13 @@ function renewalError(request: ShareFetchRequest): ShareOutcome | null {
   if (!request.isRenewAck) return null;
   const set = (['maxBytes', 'minBytes', 'maxRecords', 'maxWaitMs'] as const).filter((field) => request[field] !== 0);
   const why = `${set.map((field) => `${field} must be set to 0, `).join('')}if isRenewAck is true.`;
-  return set.length === 0 ? null : errorOf(errorCode.INVALID_REQUEST, why);
+  return set.length === 0 ? null : shareError(errorCode.INVALID_REQUEST, why);
 }
 
 /** Clients retry immediately, so the error is delayed for as long as a fetch would wait. */
 function rejectSession({ request, services, respond }: Call): void {
   const waitMs = Math.min(Math.max(request.maxWaitMs, 0), longestRejectionMs);
-  services.clock.schedule(waitMs, () => respond(errorOf(errorCode.SHARE_SESSION_LIMIT_REACHED)));
+  services.clock.schedule(waitMs, () => respond(shareError(errorCode.SHARE_SESSION_LIMIT_REACHED)));
 }
 
 function serve(call: Call, session: MemberSession): void {

@@ -6,11 +6,11 @@ import { endSession } from '../share/share-owners.ts';
 import {
   acknowledge,
   continueSession,
-  errorOf,
   groupError,
   memberError,
   namedPartitions,
   ShareResponse,
+  shareError,
 } from '../share/share-request.ts';
 import { MemberSession, shareEpoch } from '../share/share-sessions.ts';
 
@@ -23,7 +23,7 @@ export const handleShareAcknowledge: HandlerOf<'ShareAcknowledge'> = (request, c
   const session =
     groupError(request, context, services) ??
     memberError(request) ??
-    (isOpening ? errorOf(errorCode.INVALID_SHARE_SESSION_EPOCH) : continueSession(request, services));
+    (isOpening ? shareError(errorCode.INVALID_SHARE_SESSION_EPOCH) : continueSession(request, services));
   if (!(session instanceof MemberSession)) {
     respond(session);
     return;

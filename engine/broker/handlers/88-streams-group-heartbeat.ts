@@ -42,8 +42,8 @@ export const handleStreamsGroupHeartbeat: HandlerOf<'StreamsGroupHeartbeat'> = (
 };
 
 /** A message that lists a client's topics must still fit in a response. */
-const longestText = 8000;
-const truncate = (text: string): string => text.slice(0, longestText);
+const maxMessageLength = 8000;
+const truncate = (text: string): string => text.slice(0, maxMessageLength);
 
 function topicNamesError(names: readonly string[]): string | null {
   const reserved = names.filter((name) => internalTopics.has(name));

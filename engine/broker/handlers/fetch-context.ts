@@ -71,7 +71,7 @@ function readPartitions(request: Request, session: FetchSession, isFull: boolean
 }
 
 function forgetPartitions(request: Request, session: FetchSession): void {
-  view.beginForgotten();
+  view.beginForgottenTopics();
   while (view.nextForgottenTopic()) {
     const topic = session.topic(currentTopic(request));
     while (view.nextForgottenPartition()) {

@@ -22,8 +22,8 @@ import { handleDescribeShareGroupOffsets } from './90-describe-share-group-offse
 import { handleAlterShareGroupOffsets } from './91-alter-share-group-offsets.ts';
 import { handleDeleteShareGroupOffsets } from './92-delete-share-group-offsets.ts';
 
-const ofBrokers = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
-const describing = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
+const brokersOnly = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
+const describePermissions = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
 
 /** The share group and share coordinator APIs, which table.ts includes. */
 export const shareGroupApis: readonly Api<BrokerServices>[] = [
@@ -34,18 +34,18 @@ export const shareGroupApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.ShareGroupDescribe,
-    authorize: checkedBy(checkConsumerGroupDescribe, ...describing),
+    authorize: checkedBy(checkConsumerGroupDescribe, ...describePermissions),
     handler: decoded(handleShareGroupDescribe),
   },
-  { key: apiKey.InitializeShareGroupState, authorize: ofBrokers, handler: decoded(handleInitializeState) },
-  { key: apiKey.ReadShareGroupState, authorize: ofBrokers, handler: decoded(handleReadState) },
+  { key: apiKey.InitializeShareGroupState, authorize: brokersOnly, handler: decoded(handleInitializeState) },
+  { key: apiKey.ReadShareGroupState, authorize: brokersOnly, handler: decoded(handleReadState) },
   // The writes of different groups share a connection, and need not wait for each other's commits.
-  { key: apiKey.WriteShareGroupState, authorize: ofBrokers, handler: decoded(handleWriteState, { overlaps: true }) },
-  { key: apiKey.DeleteShareGroupState, authorize: ofBrokers, handler: decoded(handleDeleteState) },
-  { key: apiKey.ReadShareGroupStateSummary, authorize: ofBrokers, handler: decoded(handleReadStateSummary) },
+  { key: apiKey.WriteShareGroupState, authorize: brokersOnly, handler: decoded(handleWriteState, { overlaps: true }) },
+  { key: apiKey.DeleteShareGroupState, authorize: brokersOnly, handler: decoded(handleDeleteState) },
+  { key: apiKey.ReadShareGroupStateSummary, authorize: brokersOnly, handler: decoded(handleReadStateSummary) },
   {
     key: apiKey.DescribeShareGroupOffsets,
-    authorize: checkedBy(checkDescribeShareOffsets, ...describing),
+    authorize: checkedBy(checkDescribeShareOffsets, ...describePermissions),
     handler: decoded(handleDescribeShareGroupOffsets),
   },
   {

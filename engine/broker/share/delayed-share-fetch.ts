@@ -8,7 +8,7 @@ import type { MemberSession, PartitionLocks, SessionPartition, SharePart, ShareR
 
 export type ShareDeliveries = Map<SessionPartition, ShareDelivery>;
 
-const ofDeadShard = {
+const failedShardResult = {
   errorCode: errorCode.UNKNOWN_SERVER_ERROR,
   errorMessage: null,
   records: emptyBytes,
@@ -107,7 +107,7 @@ export class DelayedShareFetch {
           if (!this.isCompleted) this.fetchPart(part, params, onResponse);
           return;
         }
-        const deliveries = response ?? placed.map((_, index) => ({ ...ofDeadShard, index }));
+        const deliveries = response ?? placed.map((_, index) => ({ ...failedShardResult, index }));
         const into = this.isCompleted ? new Map() : this.gathered;
         for (const delivery of deliveries) into.set(placed[delivery.index]!.about, delivery);
         if (this.isCompleted) {

@@ -58,7 +58,10 @@ export function askShareOwners<About, Request extends ShareItemsRequest>(
 }
 
 /** Partitions that this node no longer leads have no locks here. */
-function stillLed<About extends PartitionById>(services: BrokerServices, all: Iterable<About>): Located<About>[] {
+function locateLedPartitions<About extends PartitionById>(
+  services: BrokerServices,
+  all: Iterable<About>,
+): Located<About>[] {
   return [...all].flatMap((about) => {
     const place = locateSharePartition(services, about);
     return typeof place === 'number' ? [] : [{ place, about }];
@@ -78,7 +81,7 @@ export function releaseUndelivered(
     const items = some.map((one) => ({ ...itemOf(one), acquired: one.about.acquired }));
     return { kind: 'share', step: 'giveBack', groupId, memberId, items };
   };
-  askShareOwners(services, stillLed(services, locked), request, ignoreResult, ignoreResult);
+  askShareOwners(services, locateLedPartitions(services, locked), request, ignoreResult, ignoreResult);
 }
 
 /** Ends a session and releases its member's records. Calls `done` once the release is persisted. */
@@ -86,7 +89,7 @@ export function endSession(services: BrokerServices, session: MemberSession, don
   const { groupId, memberId, partitions, isOver } = session;
   services.shares.sessions.remove(session);
   // The locks of a replaced session belong to its successor.
-  const led = isOver ? [] : stillLed(services, partitions.values());
+  const led = isOver ? [] : locateLedPartitions(services, partitions.values());
   const request = (some: readonly Located<unknown>[]): ShareItemsRequest => {
     return { kind: 'share', step: 'leave', groupId, memberId, items: some.map(itemOf) };
   };

@@ -11,7 +11,7 @@ import {
   succeeded,
 } from '../../protocol/share-calls.ts';
 import type { AclOperation } from '../../security/acl-codes.ts';
-import { servesShareGroups, shareGroupIdFault } from '../group-protocols.ts';
+import { servesShareGroups, shareGroupIdError } from '../group-protocols.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -19,7 +19,7 @@ import { askShareOwners, itemOf, type Located, locateSharePartition } from './sh
 import { type MemberSession, type PartitionById, shareEpoch } from './share-sessions.ts';
 
 /** The length of a UUID as text. */
-const longestMemberId = 36;
+const maxMemberIdLength = 36;
 const renewalsSince = 2;
 
 /** What ShareFetch and ShareAcknowledge have in common. */
@@ -37,7 +37,7 @@ export interface ShareRequest {
   }[];
 }
 
-export function errorOf(code: number, message = errorMessage(code)): ShareOutcome {
+export function shareError(code: number, message = errorMessage(code)): ShareOutcome {
   return { errorCode: code, errorMessage: message };
 }
 
@@ -49,23 +49,23 @@ export function groupError(
   operation: AclOperation = 'Read',
 ): ShareOutcome | null {
   if (!servesShareGroups(services)) return { errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage: null };
-  if (groupId === null) return errorOf(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
-  if (!context.access.allows(operation, 'Group', groupId)) return errorOf(errorCode.GROUP_AUTHORIZATION_FAILED);
-  const fault = shareGroupIdFault(groupId);
-  return fault === null ? null : errorOf(errorCode.INVALID_REQUEST, fault);
+  if (groupId === null) return shareError(errorCode.INVALID_REQUEST, 'Invalid group id in the request.');
+  if (!context.access.allows(operation, 'Group', groupId)) return shareError(errorCode.GROUP_AUTHORIZATION_FAILED);
+  const fault = shareGroupIdError(groupId);
+  return fault === null ? null : shareError(errorCode.INVALID_REQUEST, fault);
 }
 
 export function memberError({ memberId }: ShareRequest): ShareOutcome | null {
-  const isValid = memberId !== null && memberId.length > 0 && memberId.length <= longestMemberId;
-  return isValid ? null : errorOf(errorCode.INVALID_REQUEST, 'Invalid member id in the request.');
+  const isValid = memberId !== null && memberId.length > 0 && memberId.length <= maxMemberIdLength;
+  return isValid ? null : shareError(errorCode.INVALID_REQUEST, 'Invalid member id in the request.');
 }
 
 /** The session that a request continues or closes. */
 export function continueSession(request: ShareRequest, { shares }: BrokerServices): MemberSession | ShareOutcome {
   const session = shares.sessions.get(request.groupId!, request.memberId!);
-  if (session === undefined) return errorOf(errorCode.SHARE_SESSION_NOT_FOUND);
+  if (session === undefined) return shareError(errorCode.SHARE_SESSION_NOT_FOUND);
   if (request.shareSessionEpoch === shareEpoch.close) return session;
-  if (request.shareSessionEpoch !== session.nextEpoch) return errorOf(errorCode.INVALID_SHARE_SESSION_EPOCH);
+  if (request.shareSessionEpoch !== session.nextEpoch) return shareError(errorCode.INVALID_SHARE_SESSION_EPOCH);
   session.advance();
   return session;
 }
@@ -119,7 +119,7 @@ export function acknowledge(
     return { kind: 'share', step: 'acknowledge', groupId: request.groupId!, memberId: request.memberId!, items };
   };
   const onResponse = (about: Acknowledged, outcome: ShareOutcome | undefined): void => {
-    about.outcome = outcome ?? errorOf(errorCode.REQUEST_TIMED_OUT);
+    about.outcome = outcome ?? shareError(errorCode.REQUEST_TIMED_OUT);
   };
   askShareOwners(services, placed, query, onResponse, done);
 }

@@ -77,7 +77,7 @@ function reasonOf(status: number, code: string): { reason: StoreFailure; passes:
   return { reason: 'refused', passes: false };
 }
 
-function errorOf(what: string, { status, headers, text }: S3Response): StoreError {
+function parseErrorResponse(what: string, { status, headers, text }: S3Response): StoreError {
   const code = textOf(text, 'Code');
   const region = headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
   const isElsewhere = (status === 301 || status === 307 || code === 'AuthorizationHeaderMalformed') && region !== '';
@@ -149,7 +149,7 @@ export class S3Client {
         const response = await this.read(request, await this.open(request, signal));
         // CopyObject and CompleteMultipartUpload send their status first, so a 200 response may contain an error.
         if (response.status === 200 && request.isSlow && /<Error[ >]/.test(response.text))
-          throw errorOf(request.what, response);
+          throw parseErrorResponse(request.what, response);
         return response;
       } catch (error) {
         await tries.failed(error, request.what, signal);
@@ -177,7 +177,7 @@ export class S3Client {
     const response = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
     if (response.status < 300 || request.expects?.includes(response.status)) return response;
     const rejection = await this.read(request, response);
-    const error = errorOf(what, rejection);
+    const error = parseErrorResponse(what, rejection);
     // The response to HEAD has no body that would name the cause.
     const mayHaveExpired = method === 'HEAD' && rejection.status === 400 && credentials.sessionToken !== undefined;
     if (mayHaveExpired) {

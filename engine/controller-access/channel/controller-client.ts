@@ -222,7 +222,7 @@ export class ControllerClient {
       onResponse(null);
       return;
     }
-    errorOf(row, message, response, code).then(onResponse, failed);
+    encodeErrorResponse(row, message, response, code).then(onResponse, failed);
   }
 
   #decoded(row: ApiRow, response: MessageCodec, version: number, body: Uint8Array): object | null {
@@ -258,7 +258,7 @@ function rejectionCode(
   }
 }
 
-async function errorOf(
+async function encodeErrorResponse(
   row: ApiRow,
   { version, body }: ForwardMessage,
   response: MessageCodec,

@@ -13,7 +13,7 @@ import { randomUuid } from '../../protocol/uuid.ts';
 import { type ApiError, apiError, isError } from '../api-error.ts';
 import { changeConfigs } from '../config-changes.ts';
 import { brokerLayers, type Decision, type DecisionContext, decide, respond } from '../decision.ts';
-import { placeForTopic, preferredLeaderProblem } from '../delayed-topics.ts';
+import { placeTopicReplicas, preferredLeaderProblem } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
 import { partitionRecord, topicRecord } from '../records.ts';
@@ -214,7 +214,7 @@ function automaticAssignment(
   }
   const factor = replicationFactor === -1 ? context.settings.defaultReplicationFactor : replicationFactor;
   const count = numPartitions === -1 ? context.settings.defaultPartitions : numPartitions;
-  const placed = placeForTopic(context, configsOf(topic), count, factor);
+  const placed = placeTopicReplicas(context, configsOf(topic), count, factor);
   const refuse = (problem: string) =>
     apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${factor} time(s): ${problem}`);
   if ('problem' in placed) return refuse(placed.problem);

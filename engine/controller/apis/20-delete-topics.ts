@@ -87,12 +87,12 @@ function keyOf({ name, topicId }: TopicRef): string {
   return name === null ? topicId : `=${name}`;
 }
 
-const errorOf = (message: string): ApiError => apiError(errorCode.INVALID_REQUEST, message);
-const neither = errorOf('Neither topic name nor id were specified.');
-const both = errorOf('You may not specify both topic name and topic id.');
-const repeatedId = errorOf('Duplicate topic id.');
-const repeatedName = errorOf('Duplicate topic name.');
-const suppliedById = errorOf('The provided topic name maps to an ID that was already supplied.');
+const invalidRequest = (message: string): ApiError => apiError(errorCode.INVALID_REQUEST, message);
+const neither = invalidRequest('Neither topic name nor id were specified.');
+const both = invalidRequest('You may not specify both topic name and topic id.');
+const repeatedId = invalidRequest('Duplicate topic id.');
+const repeatedName = invalidRequest('Duplicate topic name.');
+const suppliedById = invalidRequest('The provided topic name maps to an ID that was already supplied.');
 const unknownId = apiError(errorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.');
 const unknownName = apiError(errorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.');
 

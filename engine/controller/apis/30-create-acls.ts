@@ -32,7 +32,7 @@ export function createAcls(context: DecisionContext, request: CreateAclsRequest)
   const made = new Set<string>();
   const results = request.creations.map((creation): ApiError => {
     const acl = aclOf(creation);
-    const error = errorOf(acl, image.featureLevel(metadataVersionFeature));
+    const error = validateAcl(acl, image.featureLevel(metadataVersionFeature));
     if (error !== null) return error;
     const content = contentOf(acl);
     if (!made.has(content) && image.aclId(content) === undefined) records.push(aclRecord(randomUuid(random), acl));
@@ -50,7 +50,7 @@ function aclOf({ resourcePatternType: patternType, ...creation }: AclCreation): 
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-function errorOf(acl: AclContent, metadataVersion: number): ApiError | null {
+function validateAcl(acl: AclContent, metadataVersion: number): ApiError | null {
   if (acl.resourceType === aclResource.Cluster && acl.resourceName !== clusterName) {
     return apiError(errorCode.INVALID_REQUEST, `The only valid name for the CLUSTER resource is ${clusterName}`);
   }

@@ -17,7 +17,7 @@ import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type ApiError, apiError, isError, noError } from '../api-error.ts';
 import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
-import { placeForTopic, preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
+import { placeTopicReplicas, preferredLeaderProblem, topicConfigsOf } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
 import { partitionRecord } from '../records.ts';
@@ -133,7 +133,7 @@ function assignReplicas(
     }
     return wanted.assignments.map(({ brokerIds }) => brokerIds);
   }
-  const placed = placeForTopic(context, configs, added, factor);
+  const placed = placeTopicReplicas(context, configs, added, factor);
   const refuse = (problem: string) =>
     apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${factor} time(s): ${problem}`);
   if ('problem' in placed) return refuse(placed.problem);

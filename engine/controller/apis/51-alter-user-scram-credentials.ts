@@ -27,7 +27,7 @@ export function alterUserScramCredentials(
   const results: { user: string; errorCode: number; errorMessage: string | null }[] = [];
   const byUser = Map.groupBy([...deletions, ...upsertions], ({ name }) => name);
   for (const [user, changes] of byUser) {
-    const error = errorOf(context, changes);
+    const error = validateUserChanges(context, changes);
     results.push({ user, ...error });
     if (error !== noError) continue;
     records.push(recordOf(context, changes[0]!));
@@ -37,7 +37,7 @@ export function alterUserScramCredentials(
 
 type Change = ScramCredentialDeletion | ScramCredentialUpsertion;
 
-function errorOf({ image }: DecisionContext, changes: readonly Change[]): ApiError {
+function validateUserChanges({ image }: DecisionContext, changes: readonly Change[]): ApiError {
   const [change] = changes;
   if (changes.length > 1) {
     return apiError(errorCode.DUPLICATE_RESOURCE, 'A user credential cannot be altered twice in the same request');

@@ -7,7 +7,7 @@ import type { BatchedGroup } from '../batched-group.ts';
 import { bytesOf } from '../classic-group.ts';
 import { decide } from '../decisions.ts';
 import { writeGroupDeletion } from '../deletion.ts';
-import { distinctProtocols, joinFault, joinGroup, knownIdSince, newGroupRecord } from '../join.ts';
+import { distinctProtocols, joinGroup, knownIdSince, newGroupRecord, validateJoinRequest } from '../join.ts';
 import { groupOfType } from '../lookup.ts';
 import { consumerProtocolType } from '../subscribed-topics.ts';
 import type { GroupContext } from '../types.ts';
@@ -44,7 +44,7 @@ export function classicJoin(
   const protocols = distinctProtocols(asked).map((protocol) => ({ ...protocol, unknownTaggedFields: [] }));
   const request = { ...asked, protocols };
   const isTooLarge = bytesOf(protocols) > groupLimits.memberBytes;
-  const fault = isTooLarge ? errorCode.INVALID_REQUEST : joinFault(context, request, caller);
+  const fault = isTooLarge ? errorCode.INVALID_REQUEST : validateJoinRequest(context, request, caller);
   if (fault !== 0) {
     refuse(fault, request.memberId);
     return;

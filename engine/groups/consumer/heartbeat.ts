@@ -12,7 +12,7 @@ import { leave } from './leaving.ts';
 import { type ConsumerMember, isSameMetadata, leavingEpoch, restartingEpoch } from './member.ts';
 import { findMember } from './membership.ts';
 import { isSameOwned, listOwned } from './partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from './rejection.ts';
+import { groupError, isRejection, type Rejection } from './rejection.ts';
 import { heartbeatError } from './request-checks.ts';
 import { ServedGroup } from './served-group.ts';
 import { advanceMember, renewSession } from './steps.ts';
@@ -98,10 +98,10 @@ function capacityError(
   const { maxSize } = consumerConfig(group.id);
   if (group.members.size >= maxSize) {
     const reason = `The consumer group has reached its maximum capacity of ${maxSize} members.`;
-    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return groupError(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return errorOf(
+  return groupError(
     errorCode.COORDINATOR_NOT_AVAILABLE,
     'This coordinator partition has reached its memory limit for group members.',
   );

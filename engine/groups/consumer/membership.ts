@@ -1,7 +1,7 @@
 import { errorCode } from '../../protocol/errors.ts';
 import { type ConsumerMember, newMember, restartingEpoch } from './member.ts';
 import { holdsAll, type TopicPartitions } from './partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from './rejection.ts';
+import { groupError, isRejection, type Rejection } from './rejection.ts';
 import { writeRemoval } from './removal.ts';
 import type { ServedGroup } from './served-group.ts';
 import { targetOf } from './targets.ts';
@@ -41,19 +41,19 @@ export function claimedMember<Member extends { readonly id: string }>(
 ): Member | Rejection {
   if (instanceId === null) return group.members.get(memberId) ?? unknownMember(group.id, memberId);
   const known = group.memberOfInstance(instanceId);
-  if (known === undefined) return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`);
+  if (known === undefined) return groupError(errorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`);
   if (known.id === memberId) return known;
   const reason = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${known.id}.`;
-  return errorOf(errorCode.FENCED_INSTANCE_ID, reason);
+  return groupError(errorCode.FENCED_INSTANCE_ID, reason);
 }
 
 function unknownMember(groupId: string, memberId: string): Rejection {
-  return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
+  return groupError(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
 }
 
 export function unreleasedInstance(memberId: string, owner: Pick<ConsumerMember, 'id' | 'instanceId'>): Rejection {
   const reason = `Static member ${memberId} with instance id ${owner.instanceId} cannot join the group because the instance id is owned by ${owner.id} member.`;
-  return errorOf(errorCode.UNRELEASED_INSTANCE_ID, reason);
+  return groupError(errorCode.UNRELEASED_INSTANCE_ID, reason);
 }
 
 /**
@@ -97,5 +97,5 @@ function epochError(member: ConsumerMember, { memberEpoch, topicPartitions }: Cl
   const reason =
     `The consumer group member has a ${hasOlderEpoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one ` +
     `known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;
-  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return groupError(errorCode.FENCED_MEMBER_EPOCH, reason);
 }

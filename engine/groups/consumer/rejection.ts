@@ -4,7 +4,7 @@ export interface Rejection {
   readonly errorMessage: string;
 }
 
-export function errorOf(errorCode: number, errorMessage: string): Rejection {
+export function groupError(errorCode: number, errorMessage: string): Rejection {
   return { errorCode, errorMessage };
 }
 

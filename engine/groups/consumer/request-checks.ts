@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { leavingEpoch, restartingEpoch } from './member.ts';
-import { errorOf, type Rejection } from './rejection.ts';
+import { groupError, type Rejection } from './rejection.ts';
 
 /** From this version on members choose their ids themselves (KIP-1082). */
 const ownIdSince = 1;
@@ -14,12 +14,12 @@ export function heartbeatError(
   assignors: readonly string[],
 ): Rejection | null {
   const fault = emptyFieldError(request, version) ?? epochError(request) ?? unwritableError(request);
-  if (fault !== null) return errorOf(errorCode.INVALID_REQUEST, fault);
+  if (fault !== null) return groupError(errorCode.INVALID_REQUEST, fault);
   const { serverAssignor } = request;
   if (serverAssignor === null || assignors.includes(serverAssignor)) return null;
   const known = assignors.join(', ');
   const reason = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${known}.`;
-  return errorOf(errorCode.UNSUPPORTED_ASSIGNOR, reason);
+  return groupError(errorCode.UNSUPPORTED_ASSIGNOR, reason);
 }
 
 function emptyFieldError(request: ConsumerGroupHeartbeatRequest, version: number): string | null {

@@ -15,7 +15,7 @@ import {
 } from './member.ts';
 import type { TopicPartitions } from './partition-sets.ts';
 import { fenced, reconcile } from './reconcile.ts';
-import { errorOf, type Rejection } from './rejection.ts';
+import { groupError, type Rejection } from './rejection.ts';
 import type { ServedGroup, TimerName } from './served-group.ts';
 import { subscribedIds, targetOf, updateTargets } from './targets.ts';
 
@@ -56,7 +56,7 @@ export function reconcileMember(
   if (next === fenced) {
     const reason =
       'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.';
-    return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
+    return groupError(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
   if (isSameMemberAssignment(member, next)) return member;
   served.write({ kind: 'current', groupId: group.id, of: memberId, value: next });

@@ -6,7 +6,7 @@ import { updateEpoch } from './epochs.ts';
 import { type ConsumerMember, isSameList, nameOf } from './member.ts';
 import { refreshPatterns } from './pattern-refresh.ts';
 import { invalidPatternText } from './patterns.ts';
-import { errorOf, type Rejection } from './rejection.ts';
+import { groupError, type Rejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 import { preferredAssignor } from './targets.ts';
 
@@ -41,7 +41,7 @@ export function changeSubscription(
   const pattern = member.pattern ?? '';
   const isPatternNew = pattern !== '' && pattern !== before.pattern && group.patternUses.of(pattern) === 0;
   if (isPatternNew && patternFault !== null) {
-    return errorOf(errorCode.INVALID_REGULAR_EXPRESSION, invalidPatternText(pattern, patternFault));
+    return groupError(errorCode.INVALID_REGULAR_EXPRESSION, invalidPatternText(pattern, patternFault));
   }
   const change = patternChange(group, before, member);
   const assignorBefore = preferredAssignor(context, group);

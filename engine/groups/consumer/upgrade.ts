@@ -9,7 +9,7 @@ import { readAssignment, readSubscription } from './classic-protocol.ts';
 import { type ConsumerMember, memberState } from './member.ts';
 import { metadataHash } from './metadata-hash.ts';
 import type { TopicPartitions } from './partition-sets.ts';
-import { errorOf, type Rejection } from './rejection.ts';
+import { groupError, type Rejection } from './rejection.ts';
 import type { ServedGroup } from './served-group.ts';
 
 /**
@@ -29,7 +29,7 @@ export function writeUpgrade(context: GroupContext, served: ServedGroup, classic
   const members: ConsumerMember[] = [];
   for (const member of classic.members.values()) {
     const upgraded = upgradedMember(context, classic, member);
-    if (upgraded === null) return errorOf(errorCode.GROUP_ID_NOT_FOUND, unreadableMessage(id));
+    if (upgraded === null) return groupError(errorCode.GROUP_ID_NOT_FOUND, unreadableMessage(id));
     members.push(upgraded);
   }
   rejectAll(context, classic, errorCode.REBALANCE_IN_PROGRESS);
@@ -46,7 +46,10 @@ const unreadableMessage = (id: string): string =>
 function upgradeError({ consumerConfig }: GroupContext, { id, members, usesConsumerProtocol }: ClassicGroup) {
   const { migrationPolicy, maxSize } = consumerConfig(id);
   const refuse = (reason: string): Rejection =>
-    errorOf(errorCode.GROUP_ID_NOT_FOUND, `The classic group ${id} cannot change to the consumer protocol: ${reason}.`);
+    groupError(
+      errorCode.GROUP_ID_NOT_FOUND,
+      `The classic group ${id} cannot change to the consumer protocol: ${reason}.`,
+    );
   if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') {
     return refuse('group.consumer.migration.policy does not allow it');
   }

@@ -5,7 +5,7 @@ import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-
 import type { ShareGroupReplies, ShareHeartbeatCall } from '../../protocol/share-group-calls.ts';
 import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
+import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup, serveGroup, wrongTypeError } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
@@ -79,12 +79,12 @@ function memberError(
   const maxSize = settings(group.id).broker.number('group.share.max.size');
   if (memberEpoch !== leavingEpoch && group.members.size >= maxSize) {
     const reason = `The share group has reached its maximum capacity of ${maxSize} members.`;
-    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return groupError(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (memberEpoch !== 0)
-    return errorOf(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
+    return groupError(errorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.id}.`);
   if (usage.bytes < groupLimits.memberBytesPerPartition) return null;
-  return errorOf(
+  return groupError(
     errorCode.COORDINATOR_NOT_AVAILABLE,
     'This coordinator partition has reached its memory limit for group members.',
   );
@@ -99,7 +99,7 @@ function epochError({ epoch, previousEpoch }: ShareGroupMember, told: number): R
       ? `greater ${how}`
       : `smaller ${how}, and it does not match the previous member epoch (${previousEpoch})`;
   const reason = `The share group member has a ${fault}. The member must abandon all its partitions and rejoin.`;
-  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return groupError(errorCode.FENCED_MEMBER_EPOCH, reason);
 }
 
 interface Decided {

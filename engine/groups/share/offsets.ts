@@ -6,7 +6,7 @@ import type { DeleteShareGroupOffsetsResponseTopic } from '../../protocol/genera
 import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import { offsetOf } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
+import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
@@ -17,7 +17,7 @@ import type { ServedShareGroup } from './served-share-group.ts';
 import { changeStates, failureOf, type StateFailures } from './state-jobs.ts';
 import { noStatePartitions, type TopicSet, withoutTopics } from './state-partitions.ts';
 
-const rejectionOf = (code: number): Rejection => errorOf(code, errorMessage(code));
+const rejectionOf = (code: number): Rejection => groupError(code, errorMessage(code));
 const unknown = rejectionOf(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
 /** Runs a decision for a group without members. */

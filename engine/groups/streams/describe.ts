@@ -8,7 +8,7 @@ import { readDescription } from './descriptions.ts';
 import type { Layout } from './layout.ts';
 import type { StreamsMember } from './member.ts';
 import { pairsOf } from './records.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import { compareTexts, listsOf, type StreamsTask, taskOf, toTaskIds } from './tasks.ts';
 import { TopicView } from './topic-view.ts';
@@ -16,7 +16,7 @@ import type { TopicInfo, Topology } from './topology.ts';
 
 export function describeStreamsGroups(context: GroupContext, call: StreamsDescribeCall, waiter: Waiter): void {
   const described = call.groupIds.map((groupId): Init<DescribedGroup> => {
-    const served = groupOfType<ServedStreams>(context, 'streams', groupId);
+    const served = groupOfType<ServedStreamsGroup>(context, 'streams', groupId);
     const topology = served?.isRecorded === true ? served.group.topology : null;
     if (served === undefined || topology === null) return { groupId, ...missingGroup(context, 'streams', groupId) };
     const { group } = served;

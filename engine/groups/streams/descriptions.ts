@@ -13,16 +13,16 @@ import { Reader } from '../../protocol/reader.ts';
 import { nodeType, type StreamsDescriptionCall } from '../../protocol/streams-calls.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { claimedMember } from '../consumer/membership.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
+import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
 import { streamsLimits } from './limits.ts';
 import { emptyFieldError, invalidRequest, lengthError } from './request-checks.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 
 /** Whether the member whose heartbeat is being handled should send a description. One member at a time is asked. */
-export function asksForDescription({ now }: GroupContext, served: ServedStreams): boolean {
+export function asksForDescription({ now }: GroupContext, served: ServedStreamsGroup): boolean {
   if (served.group.topology?.description !== null || now.monotonicMs < served.descriptionDueMs) return false;
   const pauseMs = streamsLimits.descriptionPauseMs * 2 ** served.descriptionRequests;
   served.descriptionDueMs = now.monotonicMs + Math.min(pauseMs, streamsLimits.longestDescriptionPauseMs);
@@ -40,7 +40,7 @@ export function updateDescription(context: GroupContext, { request }: StreamsDes
   const respond = (reply: Partial<Rejection>): void => context.respond(waiter, 'streamsDescription', reply);
   const fault = emptyFieldError({ MemberId: memberId, GroupId: groupId }) ?? lengthError(request);
   if (fault !== null) return respond(invalidRequest(fault));
-  const served = groupOfType<ServedStreams>(context, 'streams', groupId);
+  const served = groupOfType<ServedStreamsGroup>(context, 'streams', groupId);
   if (served === undefined) return respond(missingGroup(context, 'streams', groupId));
   decide(context, served, {
     run: () => {
@@ -53,7 +53,7 @@ export function updateDescription(context: GroupContext, { request }: StreamsDes
   });
 }
 
-function storeDescription(served: ServedStreams, request: StreamsDescriptionCall['request']): Rejection | null {
+function storeDescription(served: ServedStreamsGroup, request: StreamsDescriptionCall['request']): Rejection | null {
   const { topologyEpoch, topologyDescription } = request;
   const member = claimedMember(served, request.memberId, null);
   if (isRejection(member)) return member;
@@ -70,7 +70,7 @@ function storeDescription(served: ServedStreams, request: StreamsDescriptionCall
   encodeStreamsGroupTopologyDescriptionUpdateRequest(writer, { topologyDescription }, 0);
   if (writer.sizeBytes > streamsLimits.descriptionBytes) {
     const reason = `The description has ${writer.sizeBytes} bytes, but the limit is ${streamsLimits.descriptionBytes}.`;
-    return errorOf(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
+    return groupError(errorCode.STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, reason);
   }
   served.record('topology', { ...topology, description: new Uint8Array(writer.toBytes()) });
   return null;

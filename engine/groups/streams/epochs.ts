@@ -1,12 +1,12 @@
 import type { Cause } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
 import type { GroupEpoch } from './records.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 
 /** Bumps the group epoch. */
 export function writeEpoch(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   cause: Cause,
   changes: Partial<GroupEpoch> = {},
 ): void {

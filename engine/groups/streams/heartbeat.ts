@@ -3,7 +3,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsHeartbeatCall, StreamsReplies } from '../../protocol/streams-calls.ts';
 import { nameOf, restartingEpoch } from '../consumer/member.ts';
 import { claimedMember } from '../consumer/membership.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
+import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType, missingGroup, serveGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';
@@ -14,7 +14,7 @@ import { isSameMetadata, isSameToAssignors, type StreamsMember } from './member.
 import { findMember, storeOffsetReport, withRequest } from './membership.ts';
 import { heartbeatError, invalidRequest, ownedBy, ownedTasksError } from './request-checks.ts';
 import { responseOf } from './response.ts';
-import { ServedStreams } from './served-streams.ts';
+import { ServedStreamsGroup } from './served-streams-group.ts';
 import { removeMember, renewSession } from './sessions.ts';
 import { assignmentConfigs, type StreamsSettings, settingsOf } from './settings.ts';
 import { advanceMember } from './steps.ts';
@@ -36,8 +36,14 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
   const served =
     heartbeatError(call.request, call.caller.clientId) ??
     (memberEpoch < 0
-      ? (groupOfType<ServedStreams>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
-      : serveGroup(context, 'streams', groupId, memberEpoch === 0, () => new ServedStreams(groupId, context.usage)));
+      ? (groupOfType<ServedStreamsGroup>(context, 'streams', groupId) ?? missingGroup(context, 'streams', groupId))
+      : serveGroup(
+          context,
+          'streams',
+          groupId,
+          memberEpoch === 0,
+          () => new ServedStreamsGroup(groupId, context.usage),
+        ));
   if (isRejection(served)) return void refuse(served);
   decide(context, served, {
     run: () => {
@@ -49,7 +55,11 @@ export function streamsHeartbeat(context: GroupContext, call: StreamsHeartbeatCa
   });
 }
 
-function processHeartbeat(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): Reply | Rejection {
+function processHeartbeat(
+  context: GroupContext,
+  served: ServedStreamsGroup,
+  call: StreamsHeartbeatCall,
+): Reply | Rejection {
   const { group } = served;
   const { request } = call;
   const settings = settingsOf(context, group.id);
@@ -79,7 +89,7 @@ function processHeartbeat(context: GroupContext, served: ServedStreams, call: St
 }
 
 /** Records the member's metadata. Returns a cause if the change requires a new group epoch. */
-function updateMember(served: ServedStreams, before: StreamsMember, call: StreamsHeartbeatCall): Cause | null {
+function updateMember(served: ServedStreamsGroup, before: StreamsMember, call: StreamsHeartbeatCall): Cause | null {
   const member = withRequest(before, call);
   if (isSameMetadata(before, member)) return null;
   const [name, isJoining] = [nameOf(member), !served.group.members.has(member.id)];
@@ -91,7 +101,11 @@ function updateMember(served: ServedStreams, before: StreamsMember, call: Stream
 }
 
 /** The first member supplies the topology. Later members must have the same topology or an older topology epoch. */
-function updateView(context: GroupContext, served: ServedStreams, call: StreamsHeartbeatCall): TopicView | Rejection {
+function updateView(
+  context: GroupContext,
+  served: ServedStreamsGroup,
+  call: StreamsHeartbeatCall,
+): TopicView | Rejection {
   const { group } = served;
   const { topology } = call.request;
   if (topology !== null) {
@@ -104,16 +118,17 @@ function updateView(context: GroupContext, served: ServedStreams, call: StreamsH
     else if (told.epoch >= group.topology.epoch && !isSameTopology(told, group.topology))
       return invalidRequest('Topology updates are not supported yet.');
   }
-  if (group.topology === null) return errorOf(errorCode.FENCED_MEMBER_EPOCH, 'The group has no topology. Join again.');
+  if (group.topology === null)
+    return groupError(errorCode.FENCED_MEMBER_EPOCH, 'The group has no topology. Join again.');
   served.view = TopicView.of(group.topology, context.topics, served.view);
   const { layout } = served.view;
-  if (layout.kind === 'invalid') return errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
+  if (layout.kind === 'invalid') return groupError(errorCode.STREAMS_INVALID_TOPOLOGY, layout.reason);
   return (layout.kind === 'ready' ? ownedTasksError(ownedBy(call.request), layout) : null) ?? served.view;
 }
 
 function updateEpoch(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   settings: StreamsSettings,
   { hash: metadataHash, layout }: TopicView,
   memberCause: Cause | null,
@@ -131,7 +146,7 @@ function updateEpoch(
 /** Handles a member that leaves permanently, or a static member that leaves temporarily to restart. */
 function leave(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   { request }: StreamsHeartbeatCall,
   respond: (reply: Reply) => void,
   refuse: (refused: Rejection) => null,

@@ -8,19 +8,19 @@ import type {
 import type { StreamsHeartbeatCall } from '../../protocol/streams-calls.ts';
 import { restartingEpoch } from '../consumer/member.ts';
 import { claimedMember, unreleasedInstance } from '../consumer/membership.ts';
-import { errorOf, isRejection, type Rejection } from '../consumer/rejection.ts';
+import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import type { GroupContext } from '../types.ts';
 import { newMember, type StreamsMember } from './member.ts';
 import { mapOf } from './records.ts';
 import { ownedBy } from './request-checks.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import { reportBytes, type StreamsGroup } from './streams-group.ts';
 import { eachTask, taskOf } from './tasks.ts';
 
 /** The member may be a new one, which is not in the group yet. */
 export function findMember(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   request: Request,
   maxSize: number,
 ): StreamsMember | Rejection {
@@ -39,19 +39,19 @@ export function findMember(
   if (known !== undefined) return known;
   if (group.members.size >= maxSize) {
     const reason = `The streams group has reached its maximum capacity of ${maxSize} members.`;
-    return errorOf(errorCode.GROUP_MAX_SIZE_REACHED, reason);
+    return groupError(errorCode.GROUP_MAX_SIZE_REACHED, reason);
   }
   if (context.usage.bytes < groupLimits.memberBytesPerPartition) return newMember(memberId);
-  return errorOf(
+  return groupError(
     errorCode.COORDINATOR_NOT_AVAILABLE,
     'This coordinator partition has reached its memory limit for group members.',
   );
 }
 
 /** A restarted static member inherits its predecessor's state. */
-function replaceMember(served: ServedStreams, before: StreamsMember, id: string): StreamsMember | Rejection {
+function replaceMember(served: ServedStreamsGroup, before: StreamsMember, id: string): StreamsMember | Rejection {
   if (id !== before.id && served.group.members.has(id))
-    return errorOf(
+    return groupError(
       errorCode.INVALID_REQUEST,
       `Member ${id} is already in the group and cannot replace another member.`,
     );
@@ -75,7 +75,7 @@ function epochError({ epoch, previousEpoch, assigned }: StreamsMember, request: 
   const reason =
     `The streams group member has a ${memberEpoch < epoch ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than ` +
     `the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`;
-  return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
+  return groupError(errorCode.FENCED_MEMBER_EPOCH, reason);
 }
 
 /** Applies the request's fields to the member. Omitted fields are unchanged. */

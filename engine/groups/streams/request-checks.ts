@@ -2,13 +2,13 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../protocol/generated/streams-group-heartbeat-request.js';
 import { isWritable } from '../../protocol/utf8.ts';
 import { restartingEpoch } from '../consumer/member.ts';
-import { errorOf, type Rejection } from '../consumer/rejection.ts';
+import { groupError, type Rejection } from '../consumer/rejection.ts';
 import type { Ready } from './layout.ts';
 import { streamsLimits } from './limits.ts';
 import { roles, type TaskLists, taskOf } from './tasks.ts';
 import { idsError, topologyError } from './topology.ts';
 
-export const invalidRequest = (reason: string): Rejection => errorOf(errorCode.INVALID_REQUEST, reason);
+export const invalidRequest = (reason: string): Rejection => groupError(errorCode.INVALID_REQUEST, reason);
 
 /** The tasks that a member claims to have; null if they are as in its last heartbeat. */
 export function ownedBy({ activeTasks, standbyTasks, warmupTasks }: Request): TaskLists | null {
@@ -48,7 +48,7 @@ export function heartbeatError(request: Request, clientId: string): Rejection | 
     offsetsError(request.taskEndOffsets ?? []);
   if (fault !== null) return invalidRequest(fault);
   const reason = topology === null ? null : topologyError({ ...topology, description: null });
-  return reason === null ? null : errorOf(errorCode.STREAMS_INVALID_TOPOLOGY, reason);
+  return reason === null ? null : groupError(errorCode.STREAMS_INVALID_TOPOLOGY, reason);
 }
 
 function joinError(request: Request): string | null {

@@ -8,7 +8,7 @@ import type { GroupContext } from '../types.ts';
 import { asksForDescription } from './descriptions.ts';
 import { isSameEndpoint, type StreamsMember } from './member.ts';
 import { ownedBy } from './request-checks.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import type { StreamsSettings } from './settings.ts';
 import { eachTask, isSameMap, listsOf } from './tasks.ts';
 import type { TopicView } from './topic-view.ts';
@@ -34,7 +34,7 @@ const namedIdLength = 1000;
 /** The response to a heartbeat. It has tasks and endpoints only if the member does not know them yet. */
 export function responseOf(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   { request, caller }: StreamsHeartbeatCall,
   outcome: Outcome,
 ): StreamsReplies['streamsHeartbeat'] {
@@ -69,7 +69,7 @@ function lacksTasks(request: StreamsHeartbeatCall['request'], { assigned }: Stre
   return request.memberEpoch === 0 || (owned !== null && !isSameMap(new Map(eachTask(owned)), assigned));
 }
 
-function* statusOf(served: ServedStreams, outcome: Outcome, isRecent: boolean): Generator<Status> {
+function* statusOf(served: ServedStreamsGroup, outcome: Outcome, isRecent: boolean): Generator<Status> {
   const { member, settings, view, delay } = outcome;
   const { epoch } = served.group.topology!;
   if (member.topologyEpoch < epoch) {

@@ -6,13 +6,13 @@ import { type Cause, secondsText } from '../rebalances.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { memberState, type StreamsMember } from './member.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import { type StreamsSettings, settingsOf } from './settings.ts';
 
 /** Resets a member's session timeout. */
 export function renewSession(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   id: string,
   settings: StreamsSettings,
 ): void {
@@ -32,7 +32,7 @@ const isRevoking = ({ state, epoch }: StreamsMember): boolean =>
  * Starts a member's rebalance timeout for revoking tasks. The timer is never cancelled, because writing the member's
  * next state may fail.
  */
-export function awaitRevocation(context: GroupContext, served: ServedStreams, member: StreamsMember): void {
+export function awaitRevocation(context: GroupContext, served: ServedStreamsGroup, member: StreamsMember): void {
   if (!isRevoking(member)) return;
   const { id } = member;
   const timer = served.timer(id, 'revocation', () =>
@@ -48,7 +48,7 @@ export function awaitRevocation(context: GroupContext, served: ServedStreams, me
 /** Fences a member if `faultOf` still reports a reason when the decision runs. */
 function fence(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   id: string,
   faultOf: (member: StreamsMember) => string | null,
 ): void {
@@ -70,7 +70,7 @@ function fence(
 }
 
 /** Writes the records that remove a member. Returns what to do when they are committed. */
-export function removeMember(context: GroupContext, served: ServedStreams, id: string, cause: Cause): () => void {
+export function removeMember(context: GroupContext, served: ServedStreamsGroup, id: string, cause: Cause): () => void {
   const { group } = served;
   served.recordRemoval(id);
   writeEpoch(context, served, cause);
@@ -79,6 +79,6 @@ export function removeMember(context: GroupContext, served: ServedStreams, id: s
   return () => forget(context, served, id);
 }
 
-function forget(context: GroupContext, served: ServedStreams, id: string): void {
+function forget(context: GroupContext, served: ServedStreamsGroup, id: string): void {
   if (!served.group.members.has(id)) cancelTimers(context, served, id);
 }

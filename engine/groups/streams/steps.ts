@@ -1,10 +1,10 @@
 import { errorCode } from '../../protocol/errors.ts';
-import { errorOf, type Rejection } from '../consumer/rejection.ts';
+import { groupError, type Rejection } from '../consumer/rejection.ts';
 import type { GroupContext } from '../types.ts';
 import { writeEpoch } from './epochs.ts';
 import { isReconciled, isSameAssignment, type StreamsMember } from './member.ts';
 import { assertStep, reconcile } from './reconcile.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import { awaitRevocation } from './sessions.ts';
 import type { StreamsSettings } from './settings.ts';
 import { isSameMap, type StreamsTask, subtopologyOf, type TaskLists } from './tasks.ts';
@@ -13,7 +13,7 @@ import { Stage, type StageContext } from './warm-up.ts';
 /** Takes a member one step towards its tasks in the group's stage. */
 export function advanceMember(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   settings: StreamsSettings,
   member: StreamsMember,
   owned: TaskLists | null,
@@ -28,7 +28,7 @@ export function advanceMember(
   const next = reconcile(member, { target, targetEpoch: group.targetEpoch.epoch, owned, holders: group });
   if (next === null) {
     const reason = 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.';
-    return errorOf(errorCode.FENCED_MEMBER_EPOCH, reason);
+    return groupError(errorCode.FENCED_MEMBER_EPOCH, reason);
   }
   if (isSameAssignment(member, next)) return member;
   assertStep(member, next, group);
@@ -38,7 +38,12 @@ export function advanceMember(
 }
 
 /** Starts the next stage if it is due, by giving the unchanged target assignment a new epoch. */
-function currentStage(context: GroupContext, served: ServedStreams, member: StreamsMember, facts: StageContext): Stage {
+function currentStage(
+  context: GroupContext,
+  served: ServedStreamsGroup,
+  member: StreamsMember,
+  facts: StageContext,
+): Stage {
   const { group } = served;
   if (served.stage?.targetEpoch !== group.targetEpoch) served.stage = new Stage(group, facts, served.stage);
   const { stage } = served;
@@ -60,7 +65,7 @@ function currentStage(context: GroupContext, served: ServedStreams, member: Stre
  */
 function changelogMayExceed(
   { offsets }: GroupContext,
-  { group, view }: ServedStreams,
+  { group, view }: ServedStreamsGroup,
   task: StreamsTask,
   records: bigint,
 ): boolean {

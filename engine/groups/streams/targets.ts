@@ -4,7 +4,7 @@ import { mayAssign } from '../consumer/targets.ts';
 import { decide } from '../decisions.ts';
 import { groupOfType } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';
-import type { ServedStreams } from './served-streams.ts';
+import type { ServedStreamsGroup } from './served-streams-group.ts';
 import { type StreamsSettings, settingsOf } from './settings.ts';
 import { assignTasks, type TaskAssignment } from './sticky.ts';
 import { isSameMap, noTasks, type Tasks } from './tasks.ts';
@@ -36,12 +36,12 @@ export interface TasksAssigned {
 /** The timer belongs to the group, and no member has an empty id. */
 const initialDelay = ['', 'initial delay'] as const;
 
-function isInInitialDelay(served: ServedStreams): boolean {
+function isInInitialDelay(served: ServedStreamsGroup): boolean {
   return (served.findTimer(...initialDelay)?.index ?? -1) !== -1;
 }
 
 /** The first member of an empty group waits for others, so that tasks do not move right after they start. */
-export function beginInitialDelay(context: GroupContext, served: ServedStreams, delayMs: number): void {
+export function beginInitialDelay(context: GroupContext, served: ServedStreamsGroup, delayMs: number): void {
   if (delayMs === 0 || isInInitialDelay(served)) return;
   const timer = served.timer(...initialDelay, () =>
     decide(context, served, {
@@ -57,7 +57,11 @@ export function beginInitialDelay(context: GroupContext, served: ServedStreams, 
 }
 
 /** Computes a new target assignment after an epoch bump. Returns the reason if that is delayed, or null. */
-export function updateTargets(context: GroupContext, served: ServedStreams, settings: StreamsSettings): string | null {
+export function updateTargets(
+  context: GroupContext,
+  served: ServedStreamsGroup,
+  settings: StreamsSettings,
+): string | null {
   const { group, view } = served;
   if (isInInitialDelay(served)) return 'Assignment delayed due to the configured initial rebalance delay.';
   // If the topic metadata differs from that of the group epoch, a heartbeat has failed to record it. The next heartbeat
@@ -91,7 +95,7 @@ function sizeOf({ members, tasks, standbyReplicas }: TaskAssignment): number {
 
 function writeTargets(
   context: GroupContext,
-  served: ServedStreams,
+  served: ServedStreamsGroup,
   epoch: number,
   targets: ReadonlyMap<string, Tasks>,
 ) {
@@ -106,7 +110,7 @@ function writeTargets(
 
 /** Writes a target assignment computed by another thread. The membership may have changed in the meantime. */
 export function tasksAssigned(context: GroupContext, { groupId, job, targets }: TasksAssigned): void {
-  const served = groupOfType<ServedStreams>(context, 'streams', groupId);
+  const served = groupOfType<ServedStreamsGroup>(context, 'streams', groupId);
   if (served?.assigning !== job) return;
   const end = (): boolean => {
     const isOpen = served.assigning === job;

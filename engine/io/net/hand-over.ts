@@ -40,7 +40,7 @@ export function detach(socket: Socket): number | null {
 }
 
 /** Closes a connection that was offered and that no thread takes. */
-export function closeOffered(offer: number): void {
+export function closeOfferedConnection(offer: number): void {
   const fd = takeDescriptor(offer);
   if (fd !== null) closeDuplicate(fd);
 }

@@ -14,7 +14,7 @@ import {
 import { turnLimits } from '../../base/turn-limits.ts';
 import { Addressed } from './addressed.ts';
 import type { BufferingSocket } from './buffered-reads.ts';
-import { closeOffered, descriptorOf } from './hand-over.ts';
+import { closeOfferedConnection, descriptorOf } from './hand-over.ts';
 import { hasTimeForSockets, type PolledSocket, type SocketTable } from './native-sockets.ts';
 
 type WriteDone = (failed: boolean) => void;
@@ -245,7 +245,7 @@ export class NativeTransport extends Addressed implements Transport, PolledSocke
     const offer = offerDescriptor(this.#table.native.descriptor(this.#slot));
     if (offer === null) return null;
     if ((this.#channel.offer?.(this.#slot, offer) ?? 0) < 0) {
-      closeOffered(offer);
+      closeOfferedConnection(offer);
       return null;
     }
     this.#channel = this.#table.native;

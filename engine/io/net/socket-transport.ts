@@ -210,7 +210,7 @@ export class SocketTransport extends Addressed implements Transport {
    */
   #written(): void {
     if (this.#closed || this.#socket?.destroyed || this.#sent.length === 0) return;
-    const done = this.#sent.oldestDone;
+    const done = this.#sent.oldestCallback;
     this.#unsentBytes -= this.#sent.shift();
     done?.(false);
     if (this.#unsentBytes === 0) this.#events?.drained?.();
@@ -220,7 +220,7 @@ export class SocketTransport extends Addressed implements Transport {
     this.#closed = true;
     this.#ending = true;
     while (this.#sent.length > 0) {
-      const done = this.#sent.oldestDone;
+      const done = this.#sent.oldestCallback;
       this.#sent.shift();
       done?.(true);
     }
@@ -260,7 +260,7 @@ class SentFifo {
     return this.#bytes.length - this.#head;
   }
 
-  get oldestDone(): WriteDone | undefined {
+  get oldestCallback(): WriteDone | undefined {
     return this.#callbacks[this.#head];
   }
 

@@ -178,7 +178,7 @@ class SegmentScan {
     if (!this.hasOffsetsOfSegment(position)) return;
     const { bytes, at, isOld } = this.header;
     const baseOffset = view.batchBaseOffset(bytes, at);
-    if (baseOffset < this.nextOffset && !this.blamePrevious(baseOffset)) return;
+    if (baseOffset < this.nextOffset && !this.attributeOverlapToPrevious(baseOffset)) return;
     // A corrupt range must have held at least one offset.
     if (position > this.endBytes && baseOffset === this.nextOffset && !isOld) return;
     if (position === this.endBytes) this.confirmPrevious(baseOffset);
@@ -197,7 +197,7 @@ class SegmentScan {
    * Handles a batch that overlaps the previous one. The previous batch is withdrawn if a gap before it can explain the
    * overlap. Returns whether the gap explains it exactly; otherwise both batches count as corrupt.
    */
-  private blamePrevious(baseOffset: number): boolean {
+  private attributeOverlapToPrevious(baseOffset: number): boolean {
     const overlap = this.nextOffset - baseOffset;
     if (overlap > this.lastGap) return false;
     const isExact = overlap === this.lastGap;

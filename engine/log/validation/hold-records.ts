@@ -96,7 +96,7 @@ export function holdRecords(
   if (errors.length > 0) rejectRecords(errors, errorCode.INVALID_RECORD, out);
   if (errors.length > 0 || heldCount === 0) return errors.length === 0;
 
-  const builder = builderLike(bytes, at);
+  const builder = builderFromHeader(bytes, at);
   const limitBytes = Math.min(maxBatchBytes, config.segmentBytes - roomBytes);
   const baseTimestamp = view.batchBaseTimestamp(bytes, at);
   cursor.openInflated(bytes, at, records);
@@ -118,7 +118,7 @@ export function holdRecords(
 /** A stub, because `assignOffsets` computes the checksum later. */
 const laterChecksum = { crc32c: () => 0, crc32: () => 0 };
 
-function builderLike(bytes: Uint8Array, at: number): BatchBuilder {
+function builderFromHeader(bytes: Uint8Array, at: number): BatchBuilder {
   return new BatchBuilder({
     producerId: view.batchProducerId(bytes, at),
     producerEpoch: view.batchProducerEpoch(bytes, at),

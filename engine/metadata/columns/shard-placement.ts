@@ -28,7 +28,7 @@ const word = {
 const stateBits = 2;
 const stateMask = (1 << stateBits) - 1;
 /** The entry of a slot that has never left its home shard. */
-const atHome = 0;
+const homeShardEntry = 0;
 
 /**
  * Which shard owns which partition, in shared memory. A partition belongs to a slot, and a slot to its home shard until
@@ -175,6 +175,6 @@ export class ShardPlacement {
   }
 
   private ownerIn(slot: Slot, entry: number): ThreadIndex {
-    return entry === atHome ? this.homeOf(slot) : (entry >> stateBits) - 1;
+    return entry === homeShardEntry ? this.homeOf(slot) : (entry >> stateBits) - 1;
   }
 }

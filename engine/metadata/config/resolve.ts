@@ -4,7 +4,7 @@
  */
 import { type BrokerConfig, parseConnectionOverrides } from './broker-config.ts';
 import { dynamicOnlyBrokerKeys, nodeKeys } from './definitions.ts';
-import { keysOfStart } from './effect.ts';
+import { startupOnlyKeys } from './effect.ts';
 import { guardProblem } from './guard-classes.ts';
 import { brokerSynonyms } from './synonyms.ts';
 import { ConfigError, type ConfigKey, type ConfigValue } from './types.ts';
@@ -54,7 +54,7 @@ function layerTexts(
   for (const { configs, perBroker } of layers) {
     for (const [name, text] of configs) {
       const key = nodeKeys.get(name) ?? dynamicOnlyBrokerKeys.get(name);
-      const message = guardProblem(name, text) ?? (key === undefined ? null : errorOf(key, text, perBroker));
+      const message = guardProblem(name, text) ?? (key === undefined ? null : dynamicConfigError(key, text, perBroker));
       if (message !== null) rejected.push({ key: name, message });
       if (key === undefined || message !== null) continue;
       // A dynamic log.retention.ms also overrides log.retention.hours in the file.
@@ -65,8 +65,8 @@ function layerTexts(
   return texts;
 }
 
-function errorOf(key: ConfigKey, text: string, perBroker: boolean): string | null {
-  if (key.mode === 'read-only' || keysOfStart.has(key.name)) return `${key.name} cannot be updated dynamically`;
+function dynamicConfigError(key: ConfigKey, text: string, perBroker: boolean): string | null {
+  if (key.mode === 'read-only' || startupOnlyKeys.has(key.name)) return `${key.name} cannot be updated dynamically`;
   if (key.mode === 'per-broker' && !perBroker) return `${key.name} cannot be set for all brokers`;
   return valueError(key, text);
 }

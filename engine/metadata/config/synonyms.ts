@@ -92,7 +92,7 @@ export function listenerOverride(name: string): { readonly listener: string; rea
 }
 
 /** Group keys without a broker key. */
-const groupKeysAlone: ReadonlySet<string> = new Set([
+const groupOnlyKeys: ReadonlySet<string> = new Set([
   'errors.deadletterqueue.copy.record.enable',
   'errors.deadletterqueue.topic.name',
   'millrace.share.best.effort.dead.letter.topic',
@@ -105,7 +105,7 @@ const groupKeysAlone: ReadonlySet<string> = new Set([
 
 /** The broker key that gives a group key its default. */
 export function groupSynonym(name: string): string | null {
-  if (groupKeysAlone.has(name)) return null;
+  if (groupOnlyKeys.has(name)) return null;
   if (name === 'streams.assignor.name') return 'group.streams.assignors';
   return `group.${name}`;
 }

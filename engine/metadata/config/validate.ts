@@ -2,7 +2,7 @@
 import { parseBrokerConfig } from './broker-config.ts';
 import { configOperation, configResourceType } from './codes.ts';
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
-import { keysOfStart } from './effect.ts';
+import { startupOnlyKeys } from './effect.ts';
 import { type ConfigProblem, validateClientMetricsConfigs, validateGroupConfigs } from './group-ranges.ts';
 import { guardProblem } from './guard-classes.ts';
 import { type DynamicBrokerConfigs, type EffectiveBrokerConfig, resolveBroker, valueError } from './resolve.ts';
@@ -61,7 +61,7 @@ const perListenerOnly = [
 ];
 
 /** The only per-listener keys that can be set cluster-wide. */
-const listenerKeysOfAll = ['max.connection.creation.rate', 'max.connections', 'num.network.threads'];
+const clusterWideListenerKeys = ['max.connection.creation.rate', 'max.connections', 'num.network.threads'];
 
 const notDynamic = 'Cannot update these configs dynamically';
 
@@ -84,7 +84,7 @@ export function validateBrokerConfigChange(
   return (
     validateBrokerConfigForm(configs, ofBroker) ??
     changeError(current, configs, ofBroker) ??
-    invalidKeysMessage(notDynamic, changed.filter((name) => keysOfStart.has(name)).sort())
+    invalidKeysMessage(notDynamic, changed.filter((name) => startupOnlyKeys.has(name)).sort())
   );
 }
 
@@ -111,7 +111,7 @@ export function validateBrokerConfigForm(configs: ReadonlyMap<string, string>, o
 
 function isPerListenerKey(name: string): boolean {
   const override = listenerOverride(name);
-  return override !== null && !listenerKeysOfAll.includes(override.key);
+  return override !== null && !clusterWideListenerKeys.includes(override.key);
 }
 
 function typeError(configs: ReadonlyMap<string, string>): string | null {
@@ -169,7 +169,7 @@ function effectiveTexts(state: EffectiveBrokerConfig): Map<string, string> {
       if (key === undefined || key.type === 'PASSWORD') continue;
       for (const synonym of brokerSynonyms(name)) texts.delete(synonym);
       // Values of keys that are only read at start are checked like all others before the change is refused.
-      const text = keysOfStart.has(name) ? given : valueToString(state.values.get(name), key.type);
+      const text = startupOnlyKeys.has(name) ? given : valueToString(state.values.get(name), key.type);
       if (text !== null) texts.set(name, text);
     }
   }

@@ -19,7 +19,7 @@ const highWatermarkFrom = 18;
  *
  *     view.open(bytes, start, end, version);
  *     while (view.nextTopic()) while (view.nextPartition()) …
- *     view.beginForgotten();
+ *     view.beginForgottenTopics();
  *     while (view.nextForgottenTopic()) while (view.nextForgottenPartition()) …
  */
 export class FetchRequestView {
@@ -95,7 +95,7 @@ export class FetchRequestView {
   }
 
   /** Starts the iteration over forgotten topics (KIP-227). */
-  beginForgotten(): void {
+  beginForgottenTopics(): void {
     if (this.#version >= sessionsFrom) this.#begin(this.#forgottenStart);
     else this.#topicsLeft = this.#partitionsLeft = 0;
     this.#insideTopic = false;
@@ -160,7 +160,7 @@ export class FetchRequestView {
       while (this.nextPartition()) this.partitionCount++;
     }
     this.#forgottenStart = reader.position;
-    this.beginForgotten();
+    this.beginForgottenTopics();
     this.forgottenTopicCount = this.#topicsLeft;
     this.forgottenPartitionCount = 0;
     while (this.nextForgottenTopic()) {

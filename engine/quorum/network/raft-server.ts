@@ -58,7 +58,7 @@ function leaderNodes(
 
 const inMetadataTopic = <P>(partition: P) => [{ topicName: metadataTopicName, partitions: [partition] }];
 
-function errorOf(services: RaftServices, request: { readonly clusterId: string | null }): number {
+function invalidRequestCode(services: RaftServices, request: { readonly clusterId: string | null }): number {
   return isOtherCluster(services, request.clusterId) ? errorCode.INCONSISTENT_CLUSTER_ID : errorCode.INVALID_REQUEST;
 }
 
@@ -75,7 +75,7 @@ export function serveVote(
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: errorOf(services, request) });
+    return respond({ errorCode: invalidRequestCode(services, request) });
   }
   const { replicaId, replicaDirectoryId, replicaEpoch, lastOffsetEpoch, lastOffset, preVote } = partition;
   const vote = {
@@ -103,7 +103,7 @@ export function serveBeginEpoch(
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: errorOf(services, request) });
+    return respond({ errorCode: invalidRequestCode(services, request) });
   }
   const { leaderId, leaderEpoch, voterDirectoryId } = partition;
   const endpoints = request.leaderEndpoints.map(({ name, host, port }) => ({ name, host, port }));
@@ -123,7 +123,7 @@ export function serveEndEpoch(
 ) {
   const partition = onlyNamedPartition(request.topics);
   if (isOtherCluster(services, request.clusterId) || partition === undefined) {
-    return respond({ errorCode: errorOf(services, request) });
+    return respond({ errorCode: invalidRequestCode(services, request) });
   }
   const { leaderId, leaderEpoch, preferredSuccessors, preferredCandidates } = partition;
   const preferred =

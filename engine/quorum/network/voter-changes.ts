@@ -74,7 +74,7 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
   const { decodeAddRaftVoterRequest } = await import('../../protocol/generated/add-raft-voter-request.js');
   const request = decodeAddRaftVoterRequest(new Reader(body), version);
   const { raft } = services;
-  const error = errorOf(services, request, 'Add');
+  const error = validateVoterChange(services, request, 'Add');
   if (error !== null) return error;
   const endpoints = voterEndpoints(request.listeners);
   const key = keyText(request);
@@ -116,7 +116,7 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
 async function remove(services: VoterChangeServices, version: number, body: Uint8Array): Promise<Outcome> {
   const { decodeRemoveRaftVoterRequest } = await import('../../protocol/generated/remove-raft-voter-request.js');
   const request = decodeRemoveRaftVoterRequest(new Reader(body), version);
-  const error = errorOf(services, request, 'Remove');
+  const error = validateVoterChange(services, request, 'Remove');
   if (error !== null) return error;
   const voter: ReplicaKey = { id: request.voterId, directoryId: request.voterDirectoryId };
   return submit(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
@@ -124,7 +124,7 @@ async function remove(services: VoterChangeServices, version: number, body: Uint
   );
 }
 
-function errorOf(
+function validateVoterChange(
   services: VoterChangeServices,
   request: Pick<AddRaftVoterRequest & RemoveRaftVoterRequest, 'clusterId' | 'voterId' | 'voterDirectoryId'>,
   what: string,

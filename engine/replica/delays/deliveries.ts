@@ -72,7 +72,7 @@ export class Deliveries {
   constructor(options: DeliveriesOptions) {
     this.options = options;
     this.leaderEpoch = options.target.leaderEpoch;
-    options.index.putAllBack();
+    options.index.requeueAll();
   }
 
   private get isCurrent(): boolean {

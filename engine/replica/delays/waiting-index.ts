@@ -120,7 +120,7 @@ export class WaitingIndex {
   }
 
   /** Requeues all records that are taken but not settled. */
-  putAllBack(): void {
+  requeueAll(): void {
     for (let row = this.firstRow; row < this.rowCount; row++) if (this.statuses[row] === status.taken) this.push(row);
   }
 

@@ -229,9 +229,9 @@ export class SleepingFollowers {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
         else this.retryJoins(this.nowMs);
       },
-      wakeRequested: (name) => this.ifLedBy(leader, this.rowOf(name), (row) => this.replicas.wakeFirst(row)),
+      wakeRequested: (name) => this.runIfLedBy(leader, this.rowOf(name), (row) => this.replicas.wakeFirst(row)),
       refused: (name) =>
-        this.ifLedBy(leader, this.rowOf(name), (row) => {
+        this.runIfLedBy(leader, this.rowOf(name), (row) => {
           this.joining.remove(row);
           if (this.tryToOpen(row)) this.replicas.wake(row);
         }),
@@ -248,7 +248,7 @@ export class SleepingFollowers {
   }
 
   /** Ignores a wake-up that is ahead of the metadata on this broker. It is noticed when the metadata has caught up. */
-  private ifLedBy(leader: NodeId, row: PartitionRow, action: (row: PartitionRow) => void): void {
+  private runIfLedBy(leader: NodeId, row: PartitionRow, action: (row: PartitionRow) => void): void {
     const { partitions } = this.replicas.metadata;
     if (row >= 0 && partitions.isLive(row) && partitions.leader(row) === leader && this.isOwn(row)) action(row);
   }
@@ -261,7 +261,7 @@ export class SleepingFollowers {
   private *wakeAllOf(leader: NodeId): Generator<void> {
     const wake = (row: PartitionRow): void => this.replicas.wake(row);
     for (let row = 0; row < this.replicas.metadata.partitions.rowCount && !this.isClosed; row++) {
-      this.ifLedBy(leader, row, wake);
+      this.runIfLedBy(leader, row, wake);
       yield;
     }
   }

@@ -20,7 +20,7 @@ import { type Check, type CheckContext, eachTopic, splitByAccess } from './check
 import { deadLetterError, mayNameDeadLetterTopic } from './retry-topics.ts';
 
 const refused = errorCode.TOPIC_AUTHORIZATION_FAILED;
-const inWords = 'Authorization failed.';
+const authorizationFailedMessage = 'Authorization failed.';
 
 export const checkListOffsets: Check<ListOffsetsRequest, ListOffsetsResponse> = eachTopic(
   'Describe',
@@ -95,7 +95,8 @@ export const checkCreateTopics: Check<CreateTopicsRequest, CreateTopicsResponse>
   const mayCreateAll = access.allows('Create', 'Cluster', clusterName, 'ifAllowed');
   const reasons = new Map<string, string>();
   for (const { name, configs, restoredTopic } of request.topics) {
-    if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name))) reasons.set(name, inWords);
+    if (!(mayCreateAll || name === metadataTopic || access.allows('Create', 'Topic', name)))
+      reasons.set(name, authorizationFailedMessage);
     else if (!mayNameDeadLetterTopic(access, name, configs)) reasons.set(name, deadLetterError);
     else if (restoredTopic !== undefined && !access.allows('Alter', 'Cluster', clusterName)) {
       reasons.set(name, 'A restore needs Alter on the cluster.');

@@ -25,14 +25,16 @@ import { clusterName } from '../acl-codes.ts';
 import { type Check, eachTopic, inOrder, splitByAccess } from './check.ts';
 import { committedName, denyCommit } from './groups.ts';
 
-const idRefused = errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+const transactionalIdDenied = errorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
 const groupRefused = errorCode.GROUP_AUTHORIZATION_FAILED;
 const clusterRefused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
 
 /** For requests that only end a transaction. */
 export const checkTransaction: Check<{ readonly transactionalId: string }, never> = (request, { access }) =>
-  access.allows('Write', 'TransactionalId', request.transactionalId) ? { request } : { errorCode: idRefused };
+  access.allows('Write', 'TransactionalId', request.transactionalId)
+    ? { request }
+    : { errorCode: transactionalIdDenied };
 
 /** An idempotent producer gets an id if it may write to any topic. */
 export const checkInitProducerId: Check<InitProducerIdRequest, InitProducerIdResponse> = (request, { access }) => {
@@ -43,18 +45,18 @@ export const checkInitProducerId: Check<InitProducerIdRequest, InitProducerIdRes
       access.allows('IdempotentWrite', 'Cluster', clusterName, 'ifAllowed') || access.allowsSome('Write', 'Topic');
     return isAllowed ? { request } : refuse(clusterRefused);
   }
-  return access.allows('Write', 'TransactionalId', transactionalId) ? { request } : refuse(idRefused);
+  return access.allows('Write', 'TransactionalId', transactionalId) ? { request } : refuse(transactionalIdDenied);
 };
 
 /** From this version on only brokers send AddPartitionsToTxn. */
-const ofBrokersSince = 4;
+const interBrokerSince = 4;
 
 /** If the client may not write to one of the topics, none is added. */
 export const checkAddPartitionsToTxn: Check<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> = (
   request,
   { access, version },
 ) => {
-  if (version >= ofBrokersSince) {
+  if (version >= interBrokerSince) {
     return access.allows('ClusterAction', 'Cluster', clusterName) ? { request } : { errorCode: clusterRefused };
   }
   const topics = request.v3AndBelowTopics;
@@ -69,14 +71,15 @@ export const checkAddPartitionsToTxn: Check<AddPartitionsToTxnRequest, AddPartit
       })),
     },
   });
-  if (!access.allows('Write', 'TransactionalId', request.v3AndBelowTransactionalId)) return refuse(() => idRefused);
+  if (!access.allows('Write', 'TransactionalId', request.v3AndBelowTransactionalId))
+    return refuse(() => transactionalIdDenied);
   const refused = new Set(topics.filter(({ name }) => !access.allows('Write', 'Topic', name)));
   if (refused.size === 0) return { request };
   return refuse((topic) => (refused.has(topic) ? topicRefused : errorCode.OPERATION_NOT_ATTEMPTED));
 };
 
 export const checkAddOffsetsToTxn: Check<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> = (request, { access }) => {
-  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return { errorCode: idRefused };
+  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return { errorCode: transactionalIdDenied };
   return access.allows('Read', 'Group', request.groupId) ? { request } : { errorCode: groupRefused };
 };
 
@@ -93,7 +96,7 @@ export const checkTxnOffsetCommit: typeof checkCommittedTopics = (request, conte
     const refuse = denyCommit(commitIdsSince, code);
     return { response: { topics: request.topics.map((topic) => refuse(topic, context)) } };
   };
-  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return everywhere(idRefused);
+  if (!access.allows('Write', 'TransactionalId', request.transactionalId)) return everywhere(transactionalIdDenied);
   if (!access.allows('Read', 'Group', request.groupId)) return everywhere(groupRefused);
   return checkCommittedTopics(request, context);
 };
@@ -133,7 +136,7 @@ export const checkDescribeTransactions: Check<DescribeTransactionsRequest, Descr
       topics: topics.filter(({ topic = '' }) => access.allows('Describe', 'Topic', topic)),
     }));
     const errorOf = (transactionalId: string) =>
-      hidden.has(transactionalId) ? { transactionalId, errorCode: idRefused, topics: [] } : null;
+      hidden.has(transactionalId) ? { transactionalId, errorCode: transactionalIdDenied, topics: [] } : null;
     return {
       ...rest,
       transactionStates: inOrder<string, Init<TransactionState>>(request.transactionalIds, told, errorOf),

@@ -8,14 +8,14 @@ import type { LoginModule } from './jaas.ts';
 export type PlainUsers = ReadonlyMap<string, string>;
 
 /** A section of a JAAS file may also hold the modules of other mechanisms. */
-const moduleOfOthers = /\.(scram|oauthbearer|krb5)loginmodule$/i;
+const otherLoginModules = /\.(scram|oauthbearer|krb5)loginmodule$/i;
 
 /**
  * Names and passwords from options of the form `user_NAME="PASSWORD"`. If several modules name a user, the first counts.
  */
 export function plainUsers(modules: readonly LoginModule[]): PlainUsers {
   const users = new Map<string, string>();
-  for (const { options } of modules.filter(({ name }) => !moduleOfOthers.test(name)).reverse()) {
+  for (const { options } of modules.filter(({ name }) => !otherLoginModules.test(name)).reverse()) {
     for (const [key, value] of options) if (key.startsWith('user_')) users.set(key.slice('user_'.length), value);
   }
   return users;
@@ -32,20 +32,20 @@ function check(message: Uint8Array, users: PlainUsers, digests: Digests): SaslSt
     return refused(text, text);
   }
   const [authorizationId = '', name = '', password = ''] = parts;
-  if (name === '') return refusedBecause('username not specified');
-  if (password === '') return refusedBecause('password not specified');
+  if (name === '') return authenticationFailure('username not specified');
+  if (password === '') return authenticationFailure('password not specified');
   const expected = users.get(name);
   // Digests have equal lengths, so comparing takes the same time for known and unknown users.
   const given = digests.hash('sha256', utf8(password));
   const isSame = digests.equal(given, digests.hash('sha256', utf8(expected ?? '')));
-  if (!isSame || expected === undefined) return refusedBecause('Invalid username or password');
+  if (!isSame || expected === undefined) return authenticationFailure('Invalid username or password');
   if (authorizationId !== '' && authorizationId !== name) {
-    return refusedBecause('Client requested an authorization id that is different from username');
+    return authenticationFailure('Client requested an authorization id that is different from username');
   }
   return { kind: 'authenticated', bytes: new Uint8Array(0), session: { principal: userPrincipal(name) } };
 }
 
-function refusedBecause(why: string): SaslStep {
+function authenticationFailure(why: string): SaslStep {
   const text = `Authentication failed: ${why}`;
   return refused(text, text);
 }

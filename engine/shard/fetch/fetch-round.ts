@@ -110,7 +110,7 @@ export class FetchRound {
    * Whether there is room for everything that was asked, so that no sizes are needed. With several partitions, the first
    * may have a batch that is over its limit.
    */
-  get mayReadAtOnce(): boolean {
+  get mayReadWithoutProbing(): boolean {
     let asked = this.targets.length > 1 ? limits.usualBatchBytes : 0;
     for (const { maxBytes, wasSkipped } of this.targets) {
       // Its batch may be over the limit, and only a probe shows whether it is the first with readable records.

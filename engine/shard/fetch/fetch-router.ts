@@ -91,7 +91,7 @@ export class FetchRouter {
     else if (!isLocal && !this.splitByOwner(round)) return false;
     for (const target of targets) target.hasChanged = false;
     for (const part of round.parts) writeEntries(part);
-    const first = isLocal || !round.mayReadAtOnce ? undefined : this.firstWithRecords(targets, reader);
+    const first = isLocal || !round.mayReadWithoutProbing ? undefined : this.firstWithRecords(targets, reader);
     this.perform(round, first === undefined ? round.probe() : round.readAtOnce(first));
     return true;
   }

@@ -411,7 +411,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a re-elected leader does not retry its interrupted deliveries',
     file: 'engine/replica/delays/deliveries.ts',
-    from: 'options.index.putAllBack();',
+    from: 'options.index.requeueAll();',
     to: '',
     seeds: 200,
     withDelays: true,

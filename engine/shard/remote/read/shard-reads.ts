@@ -20,7 +20,7 @@ const pauseMs = 100;
 /** A scrape does not wait long for the age of a segment. */
 const ageWaitMs = 1000;
 
-const whyNoBeginning: Readonly<Record<ReadRejection['error'], string>> = {
+const tierStartErrorMessages: Readonly<Record<ReadRejection['error'], string>> = {
   absent: "__remote_log_metadata has no segment for the offset before the leader's local log start offset",
   loading: '__remote_log_metadata is not loaded yet',
   busy: 'too many remote reads are queued',
@@ -83,7 +83,7 @@ export class ShardReads implements ReplicaTier {
     const { topic, topicId, partition } = identity;
     this.link.ask(beginningService, { topic, topicId, partition, offset, epoch }, (error, response) => {
       if (response === undefined) done(error!.message);
-      else done('error' in response ? whyNoBeginning[response.error] : response);
+      else done('error' in response ? tierStartErrorMessages[response.error] : response);
     });
   }
 

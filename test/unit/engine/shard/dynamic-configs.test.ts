@@ -11,7 +11,7 @@ import { settingsOf } from '#engine/groups/streams/settings.ts';
 import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys, dynamicOnlyBrokerKeys } from '#engine/metadata/config/definitions.ts';
-import { keysOfStart, keysWithoutLiveEffect, unnamedKeys } from '#engine/metadata/config/effect.ts';
+import { keysWithoutLiveEffect, startupOnlyKeys, unnamedKeys } from '#engine/metadata/config/effect.ts';
 import { noDynamicConfigs, resolveBroker, valueError } from '#engine/metadata/config/resolve.ts';
 import { topicSynonyms } from '#engine/metadata/config/synonyms.ts';
 import { type ConfigKey, valueToString } from '#engine/metadata/config/types.ts';
@@ -296,7 +296,7 @@ test('every dynamic config either takes effect immediately, is rejected, or caus
     const configs = new Map([[name, otherValue(key)]]);
     warnings.imageChanged({ configs: (_type, resource) => (resource === '1' ? configs : new Map()) });
     const isNamed = logger.lines.splice(0).some(({ fields }) => (fields as { keys: string[] }).keys.includes(name));
-    if (keysOfStart.has(name)) {
+    if (startupOnlyKeys.has(name)) {
       assert.match(
         validateBrokerConfigChange(state, configs, true) ?? '',
         /Cannot update these configs dynamically|listener/,

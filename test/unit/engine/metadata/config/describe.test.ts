@@ -11,7 +11,7 @@ import {
   describeGroup,
   describeTopic,
 } from '../../../../../engine/metadata/config/describe.ts';
-import { keysOfStart } from '../../../../../engine/metadata/config/effect.ts';
+import { startupOnlyKeys } from '../../../../../engine/metadata/config/effect.ts';
 import { type DynamicBrokerConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
 import { configTypeCode } from '../../../../../engine/metadata/config/types.ts';
 import { goldenFiles, liveProperties, nodeSpecificKeys, readGolden } from '../../../../golden/config/apache-config.ts';
@@ -70,7 +70,7 @@ function compare(label: string, entries: readonly DescribedConfig[]): void {
   const theirs = golden
     .filter((line) => line.case === label)
     // Keys that Millrace reads only at startup are read-only.
-    .map((line) => (keysOfStart.has(line.name) ? { ...line, readOnly: true } : line));
+    .map((line) => (startupOnlyKeys.has(line.name) ? { ...line, readOnly: true } : line));
   assert.ok(theirs.length > 0, label);
   const ours = entries.map((one) => ({
     case: label,

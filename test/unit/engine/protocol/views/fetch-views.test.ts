@@ -130,7 +130,7 @@ test('the view returns what was encoded', () => {
       assert.equal(view.nextTopic(), false);
       view.rewind();
       view.nextTopic();
-      view.beginForgotten();
+      view.beginForgottenTopics();
       for (const topic of v >= 7 ? given.forgottenTopicsData : []) {
         assert.equal(view.nextForgottenTopic(), true);
         checkTopic(view, bytes, v, topic);
@@ -345,7 +345,7 @@ test('a truncated or mutated request is either parsed or rejected with a Protoco
       let seen = 0;
       while (view.nextTopic()) while (view.nextPartition()) seen++;
       assert.equal(seen, view.partitionCount);
-      view.beginForgotten();
+      view.beginForgottenTopics();
       while (view.nextForgottenTopic()) while (view.nextForgottenPartition()) seen++;
       assert.equal(seen, view.partitionCount + view.forgottenPartitionCount);
     },

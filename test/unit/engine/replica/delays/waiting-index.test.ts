@@ -50,7 +50,7 @@ test('the index matches a plain list as it grows and shrinks', () => {
       }
       step(random, index, model, end, isDraining);
       if (random.oneIn(100)) {
-        index.putAllBack();
+        index.requeueAll();
         for (const entry of model.values()) if (entry.status === 'taken') entry.status = 'queued';
       }
       assert.deepEqual([index.count, index.firstOffset], [model.size, Math.min(...model.keys())], `seed ${seed}`);

@@ -14,7 +14,7 @@ import type { TopicView } from './topic-view.ts';
 import type { Stage } from './warm-up.ts';
 
 /** A streams group with its transient state. */
-export class ServedStreams extends BatchedGroup {
+export class ServedStreamsGroup extends BatchedGroup {
   readonly type = 'streams';
   readonly group: StreamsGroup;
   override readonly givesWayToClassic = true;

@@ -22,8 +22,8 @@ const quickJoin = { 'group.initial.rebalance.delay.ms': '0' };
 const recordBytes = 100;
 const warmUpRecords = 200_000;
 /** Records per second of intended round duration: roughly the tools' throughput on two cores. */
-const producedASecond = 300_000;
-const consumedASecond = 1_000_000;
+const producedPerSecond = 300_000;
+const consumedPerSecond = 1_000_000;
 
 export function runJavaTool(
   workload: 'java-produce' | 'java-fetch',
@@ -40,7 +40,7 @@ export function runJavaTool(
 }
 
 async function produceRound(target: Target, topic: Topic, options: Options): Promise<Figures> {
-  const records = Math.ceil(options.seconds * producedASecond) + warmUpRecords;
+  const records = Math.ceil(options.seconds * producedPerSecond) + warmUpRecords;
   const before = cpuSeconds(target.pid);
   const said = await javaTool('ProducerPerformance', [
     ...['--bootstrap-server', `127.0.0.1:${target.port}`, '--topic', topic.name],
@@ -55,7 +55,7 @@ async function produceRound(target: Target, topic: Topic, options: Options): Pro
 
 async function fetchRound(target: Target, topic: Topic, options: Options): Promise<Figures> {
   const batch = await batchOf({ recordBytes, batchBytes: 16_384 }, 0);
-  const batches = Math.ceil((options.seconds * consumedASecond) / batch.records / topic.partitions);
+  const batches = Math.ceil((options.seconds * consumedPerSecond) / batch.records / topic.partitions);
   await fillTopic(target.port, topic, batch, batches);
   const records = batches * batch.records * topic.partitions;
   const before = cpuSeconds(target.pid);

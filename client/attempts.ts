@@ -7,7 +7,7 @@ import { monotonicMs, sleep } from './timers.ts';
 const jitter = 0.2;
 
 /** Errors that may mean either stale metadata, or that the topic or node really does not exist. */
-const perhapsNotYetKnown: ReadonlySet<number> = new Set([
+const staleMetadataErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.UNKNOWN_TOPIC_ID,
   errorCode.BROKER_NOT_AVAILABLE,
@@ -66,7 +66,7 @@ export class Attempts {
 
   /** Whether `error` is retriable. */
   canRetry(error: unknown, isRepeatable: boolean): boolean {
-    if (!(error instanceof KafkaError && perhapsNotYetKnown.has(error.code)))
+    if (!(error instanceof KafkaError && staleMetadataErrors.has(error.code)))
       return isRetriableError(error, isRepeatable);
     return this.elapsedMs < unknownForMs;
   }

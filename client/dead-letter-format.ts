@@ -88,10 +88,13 @@ export function sizeOfRecord({ key, value, headers }: FailedRecord): number {
 export const isTopicName = (name: string): boolean => /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..';
 
 const decoder = new TextDecoder();
-const ofBrokers: ReadonlySet<string> = new Set([...Object.values(deadLetterHeader), ...Object.values(delayHeader)]);
+const brokerHeaderKeys: ReadonlySet<string> = new Set([
+  ...Object.values(deadLetterHeader),
+  ...Object.values(delayHeader),
+]);
 
 export const ownHeaders = ({ headers }: ConsumerRecord): NamedHeader[] =>
-  headers.filter(({ key }) => !ofBrokers.has(key));
+  headers.filter(({ key }) => !brokerHeaderKeys.has(key));
 
 function letterOf(record: ConsumerRecord): StoredLetter {
   const text = (name: string): string | null => {

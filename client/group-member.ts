@@ -30,7 +30,7 @@ export interface CommittedOffset extends TopicPartition {
 }
 
 /** After these errors, the member rejoins as a new member. */
-const memberIsGone: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.ILLEGAL_GENERATION]);
+const memberResetErrors: ReadonlySet<number> = new Set([errorCode.UNKNOWN_MEMBER_ID, errorCode.ILLEGAL_GENERATION]);
 /** The last version that uses topic names instead of IDs. */
 const offsetsByName = 9;
 const noGeneration = -1;
@@ -217,8 +217,8 @@ export class GroupMember implements AsyncDisposable {
   }
 
   private requiresRejoin(code: number): boolean {
-    if (memberIsGone.has(code)) this.resetMembership();
-    return memberIsGone.has(code) || code === errorCode.REBALANCE_IN_PROGRESS;
+    if (memberResetErrors.has(code)) this.resetMembership();
+    return memberResetErrors.has(code) || code === errorCode.REBALANCE_IN_PROGRESS;
   }
 
   private resetMembership(): void {

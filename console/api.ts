@@ -10,7 +10,7 @@ export async function callApi<Response>(path: string, method = 'GET', body?: unk
   });
   const text = await response.text();
   if (response.status === 401) reauthenticate(response);
-  if (!response.ok) throw errorOf(response, text);
+  if (!response.ok) throw parseErrorResponse(response, text);
   return (text === '' ? undefined : readJson(text)) as Response;
 }
 
@@ -21,7 +21,7 @@ function reauthenticate({ headers }: Response): void {
 }
 
 /** A reverse proxy may respond with HTML instead of JSON. */
-function errorOf({ status, statusText, headers }: Response, text: string): Rejection {
+function parseErrorResponse({ status, statusText, headers }: Response, text: string): Rejection {
   const isJson = headers.get('content-type')?.includes('json') ?? false;
   const { error_code: code, message } = isJson ? JSON.parse(text) : {};
   return new Rejection(code ?? status, message ?? `${status} ${statusText}`);

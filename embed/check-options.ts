@@ -4,16 +4,16 @@ import type { BrokerOptions, ClusterOptions, GroupOptions, LogLevel, ReadOptions
 
 type Names<Options> = Readonly<Record<keyof Options, true>>;
 
-export const ofBroker: Names<BrokerOptions> = {
+export const brokerOptionNames: Names<BrokerOptions> = {
   topics: true,
   properties: true,
   port: true,
   directory: true,
   logLevel: true,
 };
-export const ofCluster: Names<ClusterOptions> = { ...ofBroker, nodes: true };
-export const ofGroup: Names<GroupOptions> = { timeoutMs: true, members: true };
-export const ofRead: Names<ReadOptions & { as: string }> = {
+export const clusterOptionNames: Names<ClusterOptions> = { ...brokerOptionNames, nodes: true };
+export const groupOptionNames: Names<GroupOptions> = { timeoutMs: true, members: true };
+export const readOptionNames: Names<ReadOptions & { as: string }> = {
   timeoutMs: true,
   count: true,
   partition: true,

@@ -7,7 +7,7 @@
  * The broker and its data are removed when the test ends or its process exits for any reason.
  */
 import './node-version.ts';
-import { checkNames, ofBroker, ofCluster } from './check-options.ts';
+import { brokerOptionNames, checkNames, clusterOptionNames } from './check-options.ts';
 import { EmbeddedCluster } from './local-cluster.ts';
 import type { Broker, BrokerOptions, Cluster, ClusterOptions } from './types.ts';
 
@@ -30,12 +30,12 @@ export type {
 
 /** Starts one broker. Rejects with the broker's error message if the properties are invalid. */
 export async function startBroker(options: BrokerOptions = {}): Promise<Broker> {
-  checkNames(options, ofBroker, 'startBroker');
+  checkNames(options, brokerOptionNames, 'startBroker');
   return EmbeddedCluster.start({ ...options, nodes: 1 });
 }
 
 /** Starts a cluster, with each node in its own process. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  checkNames(options, ofCluster, 'startCluster');
+  checkNames(options, clusterOptionNames, 'startCluster');
   return EmbeddedCluster.start(options);
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { FaultDirectory } from '../faults/fault-directory.ts';
-import { checkNames, checkOptions, checkTopics, ofGroup, ofRead } from './check-options.ts';
+import { checkNames, checkOptions, checkTopics, groupOptionNames, readOptionNames } from './check-options.ts';
 import { ClusterFaults } from './cluster-faults.ts';
 import { guardHome, newHome, removeHome } from './home.ts';
 import { Member } from './member.ts';
@@ -97,12 +97,12 @@ export class EmbeddedCluster implements Broker {
     topic: string,
     options: ReadOptions & { readonly as?: 'text' | 'bytes' } = {},
   ): Promise<StoredRecord<never>[]> {
-    checkNames(options, ofRead, 'read');
+    checkNames(options, readOptionNames, 'read');
     return readTopic(this.bootstrap, topic, options) as Promise<StoredRecord<never>[]>;
   }
 
   async groupIsStable(group: string, options: GroupOptions = {}): Promise<void> {
-    checkNames(options, ofGroup, 'groupIsStable');
+    checkNames(options, groupOptionNames, 'groupIsStable');
     return groupIsStable(this.bootstrap, group, options);
   }
 

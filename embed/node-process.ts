@@ -23,9 +23,9 @@ export class RefusedStart extends Error {
 const leaveTimeoutMs = 60_000;
 
 /** Variables that test runners and coverage tools set for test processes. */
-const ofTestRunners = ['NODE_OPTIONS', 'NODE_V8_COVERAGE', 'NODE_TEST_CONTEXT'];
+const testRunnerVariables = ['NODE_OPTIONS', 'NODE_V8_COVERAGE', 'NODE_TEST_CONTEXT'];
 /** Avoids two garbage collections that would take a tenth of the startup time. */
-const roomForStart = '--min-semi-space-size=16';
+const semiSpaceFlag = '--min-semi-space-size=16';
 /** The libuv pool size: Node's own threads for files and DNS, plus some for log I/O. */
 const poolThreads = '12';
 
@@ -36,7 +36,7 @@ function environment(): NodeJS.ProcessEnv {
     NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
     ...process.env,
   };
-  for (const name of ofTestRunners) delete env[name];
+  for (const name of testRunnerVariables) delete env[name];
   return env;
 }
 
@@ -49,7 +49,7 @@ export class NodeProcess {
   private isEnding = false;
 
   constructor() {
-    this.child = spawn(process.execPath, [roomForStart, nodeProgram()], {
+    this.child = spawn(process.execPath, [semiSpaceFlag, nodeProgram()], {
       env: environment(),
       // Standard output belongs to the tests.
       stdio: ['ignore', 2, 2, 'ipc'],

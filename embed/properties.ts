@@ -29,7 +29,7 @@ export function givenProperties(given: Readonly<Record<string, string | number |
 
 /** This node stands for election before the others do, so that a new cluster has its controller soon. */
 const firstCandidate = 1;
-const standsSoon = {
+const shortElectionTimeouts = {
   'controller.quorum.election.timeout.ms': '200',
   'controller.quorum.election.backoff.max.ms': '200',
 };
@@ -59,7 +59,7 @@ export function embeddedProperties(
     'num.io.threads': '1',
     // Abort a transaction promptly once a test advances the clock past its timeout.
     'transaction.abort.timed.out.transaction.cleanup.interval.ms': '500',
-    ...(place.id === firstCandidate ? standsSoon : {}),
+    ...(place.id === firstCandidate ? shortElectionTimeouts : {}),
     'millrace.http.listeners': '',
     'millrace.metrics.listener': '',
     // A busy machine may delay heartbeats. A node that exits is still detected immediately.

@@ -27,7 +27,7 @@ export type {
 export type { Queue, QueueOptions, QueueRecord } from './queue-types.ts';
 export { UnrecoverableError } from './unrecoverable-error.ts';
 
-const ofJobQueue: Record<keyof JobQueueOptions, true> = {
+const jobQueueOptionNames: Record<keyof JobQueueOptions, true> = {
   brokers: true,
   topic: true,
   group: true,
@@ -35,7 +35,7 @@ const ofJobQueue: Record<keyof JobQueueOptions, true> = {
   properties: true,
 };
 
-const ofQueue: Record<keyof QueueOptions, true> = {
+const queueOptionNames: Record<keyof QueueOptions, true> = {
   brokers: true,
   group: true,
   topics: true,
@@ -73,7 +73,7 @@ function connectWith(
 }
 
 async function openJobQueue<Data>(options: JobQueueOptions<Data>): Promise<JobQueue<Data>> {
-  requireKnownNames(options, ofJobQueue, 'openQueue');
+  requireKnownNames(options, jobQueueOptionNames, 'openQueue');
   const { brokers, topic, codec } = options;
   if (typeof brokers !== 'string' || typeof topic !== 'string') {
     throw new TypeError('openQueue needs brokers and topic as strings');
@@ -91,7 +91,7 @@ async function openJobQueue<Data>(options: JobQueueOptions<Data>): Promise<JobQu
 }
 
 async function openMember(options: QueueOptions): Promise<Queue> {
-  checkNames(options, ofQueue, 'openQueue');
+  checkNames(options, queueOptionNames, 'openQueue');
   const { brokers, group, topics, maxRecords = 1, onLost } = options;
   if (typeof brokers !== 'string' || typeof group !== 'string' || !Array.isArray(topics)) {
     throw new TypeError('openQueue needs brokers and group as strings, and topics as a list');

@@ -17,9 +17,9 @@ export interface ItemizedShape {
 }
 
 const partitions = { request: 'partitions', response: 'partitions' };
-const ofPartitions: ItemizedShape = { of: 'topic', request: ['topics'], response: 'topics', partitions };
+const partitionedShape: ItemizedShape = { of: 'topic', request: ['topics'], response: 'topics', partitions };
 const ofGroups: ItemizedShape = { of: 'group', request: ['groupIds'], response: 'groups' };
-const ofResources: ItemizedShape = { of: 'resource', request: ['resources'], response: 'responses' };
+const resourceShape: ItemizedShape = { of: 'resource', request: ['resources'], response: 'responses' };
 
 export const itemized: Readonly<Partial<Record<ApiName, ItemizedShape>>> = {
   Produce: {
@@ -28,13 +28,13 @@ export const itemized: Readonly<Partial<Record<ApiName, ItemizedShape>>> = {
     response: 'responses',
     partitions: { request: 'partitionData', response: 'partitionResponses' },
   },
-  Fetch: { ...ofPartitions, response: 'responses' },
-  ListOffsets: ofPartitions,
-  OffsetForLeaderEpoch: ofPartitions,
-  OffsetCommit: ofPartitions,
-  TxnOffsetCommit: ofPartitions,
-  DeleteRecords: ofPartitions,
-  OffsetDelete: ofPartitions,
+  Fetch: { ...partitionedShape, response: 'responses' },
+  ListOffsets: partitionedShape,
+  OffsetForLeaderEpoch: partitionedShape,
+  OffsetCommit: partitionedShape,
+  TxnOffsetCommit: partitionedShape,
+  DeleteRecords: partitionedShape,
+  OffsetDelete: partitionedShape,
   AddPartitionsToTxn: {
     of: 'topic',
     request: ['v3AndBelowTopics'],
@@ -49,16 +49,16 @@ export const itemized: Readonly<Partial<Record<ApiName, ItemizedShape>>> = {
   ShareGroupDescribe: ofGroups,
   StreamsGroupDescribe: ofGroups,
   DeleteGroups: { of: 'group', request: ['groupsNames'], response: 'results' },
-  DescribeConfigs: { ...ofResources, response: 'results' },
-  AlterConfigs: ofResources,
-  IncrementalAlterConfigs: ofResources,
+  DescribeConfigs: { ...resourceShape, response: 'results' },
+  AlterConfigs: resourceShape,
+  IncrementalAlterConfigs: resourceShape,
 };
 
 /** These requests are read-only and may cover everything, so they are served and the error is added to the response. */
 const amended: readonly ApiName[] = ['Metadata', 'OffsetFetch', 'FindCoordinator'];
 
 /** APIs whose responses have one error code for the whole request, in all versions. */
-const failingAsWhole: readonly ApiName[] = [
+const topLevelErrorApis: readonly ApiName[] = [
   'ApiVersions',
   'SaslHandshake',
   'SaslAuthenticate',
@@ -116,7 +116,7 @@ export function canMatchBy(api: ApiName, field: 'topic' | 'partition' | 'group')
 }
 
 export function canFail(api: ApiName): boolean {
-  return itemized[api] !== undefined || amended.includes(api) || failingAsWhole.includes(api);
+  return itemized[api] !== undefined || amended.includes(api) || topLevelErrorApis.includes(api);
 }
 
 /** The list in a field; empty if the field is absent or null. */

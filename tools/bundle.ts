@@ -40,7 +40,7 @@ const sharingEntries = [
 ];
 
 /** Bundled packages load Node's built-in modules with `require`. */
-const requireOfPackages = `import { createRequire as makeRequire } from 'node:module';
+const requireShim = `import { createRequire as makeRequire } from 'node:module';
 const require = makeRequire(import.meta.url);`;
 
 /**
@@ -121,7 +121,7 @@ if (bundler !== null) {
     metafile: true,
     logLevel: 'warning',
   } satisfies BuildOptions;
-  const modules = { ...common, format: 'esm', banner: { js: requireOfPackages } } satisfies BuildOptions;
+  const modules = { ...common, format: 'esm', banner: { js: requireShim } } satisfies BuildOptions;
   const builds = await Promise.all([
     bundler.build({ ...modules, entryPoints: entries }),
     // Shared chunks are at the same depth as the entries, so paths relative to `import.meta` still resolve.

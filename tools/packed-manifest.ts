@@ -10,11 +10,11 @@ import { repositoryRoot } from './source-files.ts';
 /** Packages that cannot be bundled, because they load worker entry points or native addons by relative path. */
 export const packagesBesideBundle = ['snappy', 'lz4-napi', '@mongodb-js/zstd', 'piscina'];
 
-const ofCheckouts = ['scripts', 'devDependencies', 'overrides', 'allowScripts'];
+const developmentOnlyKeys = ['scripts', 'devDependencies', 'overrides', 'allowScripts'];
 
 export function packedManifest(whole: string): string {
   const manifest = JSON.parse(whole);
-  for (const key of ofCheckouts) delete manifest[key];
+  for (const key of developmentOnlyKeys) delete manifest[key];
   manifest.imports = { '#package.json': './package.json', '#native/*': './native-bindings/*' };
   for (const name of Object.keys(manifest.dependencies))
     if (!packagesBesideBundle.includes(name)) delete manifest.dependencies[name];

@@ -23,7 +23,7 @@ const produce = { key: 0, version: 13 };
 const endTransaction = { key: 26, version: 5 };
 const findCoordinator = { key: 10, version: 4 };
 const initProducerId = { key: 22, version: 4 };
-const ofTransactions = 1;
+const transactionKeyType = 1;
 const timeoutMs = 60_000;
 const waitTimeoutMs = 60_000;
 const epochBits = 16;
@@ -85,7 +85,7 @@ async function startProducers(port: number, name: string, count: number): Promis
   try {
     const ids = Array.from({ length: count }, (_, index) => `${name}-${index}`);
     await retryUntilSuccess('the coordinators', async () => {
-      const body = { keyType: ofTransactions, coordinatorKeys: ids };
+      const body = { keyType: transactionKeyType, coordinatorKeys: ids };
       const found = await client.call<FindCoordinatorResponse>(findCoordinator.key, findCoordinator.version, body);
       return found.coordinators.find(({ errorCode }) => errorCode !== 0) ?? found.coordinators[0];
     });

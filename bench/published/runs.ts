@@ -18,7 +18,7 @@ export interface PublishedRun {
 }
 
 /** Warm-up in seconds. Three JVMs that share two cores need longer to compile their hot code. */
-const [oneNode, threeNodes] = [60, 180];
+const [singleNodeWarmUpSeconds, clusterWarmUpSeconds] = [60, 180];
 const shortRounds = '--rounds 5 --seconds 3 --warm-up 1 --no-sink';
 
 function run(name: string, minutes: number, warmSeconds: number, command: string): PublishedRun {
@@ -26,15 +26,15 @@ function run(name: string, minutes: number, warmSeconds: number, command: string
 }
 
 export const publishedRuns: readonly PublishedRun[] = [
-  run('fleet', 22, threeNodes, 'main.ts against -- fleet --rate 300,3000 --slo p99=50ms'),
-  run('produce', 2, oneNode, 'main.ts against -- produce --seconds 2'),
-  run('backlog', 3, oneNode, 'main.ts against -- backlog'),
-  run('latency', 3, oneNode, 'main.ts against -- latency --rate 2000'),
-  run('replicated', 8, threeNodes, 'main.ts against -- claims --only streams'),
-  run('neighbours', 11, oneNode, 'main.ts against --nodes 1 -- neighbours --seconds 3'),
-  run('single-records', 4, oneNode, `main.ts --workload produce-1 ${shortRounds}`),
-  run('java-producer', 4, oneNode, `main.ts --workload java-produce ${shortRounds}`),
-  run('connections', 8, oneNode, 'claims/main.ts --on disk --only connections-5000'),
+  run('fleet', 22, clusterWarmUpSeconds, 'main.ts against -- fleet --rate 300,3000 --slo p99=50ms'),
+  run('produce', 2, singleNodeWarmUpSeconds, 'main.ts against -- produce --seconds 2'),
+  run('backlog', 3, singleNodeWarmUpSeconds, 'main.ts against -- backlog'),
+  run('latency', 3, singleNodeWarmUpSeconds, 'main.ts against -- latency --rate 2000'),
+  run('replicated', 8, clusterWarmUpSeconds, 'main.ts against -- claims --only streams'),
+  run('neighbours', 11, singleNodeWarmUpSeconds, 'main.ts against --nodes 1 -- neighbours --seconds 3'),
+  run('single-records', 4, singleNodeWarmUpSeconds, `main.ts --workload produce-1 ${shortRounds}`),
+  run('java-producer', 4, singleNodeWarmUpSeconds, `main.ts --workload java-produce ${shortRounds}`),
+  run('connections', 8, singleNodeWarmUpSeconds, 'claims/main.ts --on disk --only connections-5000'),
   run('failover', 3, 0, 'main.ts cluster --only failover --rounds 5 --first-rounds 0'),
   run('start', 1, 0, 'main.ts --workload start --rounds 5'),
   run('partitions-1', 1, 0, 'main.ts against --no-peer -- partitions 2000000 --in-use 7000'),

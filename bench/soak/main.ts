@@ -9,10 +9,10 @@ import { runMain } from '../run-main.ts';
 import { reportVerdict, saverOf } from './outcome.ts';
 import { RealSoakEnvironment } from './real-soak-environment.ts';
 import { Soak } from './soak.ts';
-import { minBeats } from './stability.ts';
+import { minRunBeats } from './stability.ts';
 
 const usage = `usage: npm run soak -- [options]
-  --minutes N      how long it runs (240); growth is judged in runs of more than ${minBeats / 60}
+  --minutes N      how long it runs (240); growth is judged in runs of more than ${minRunBeats / 60}
   --out PATH       the chart is PATH.svg and the samples are PATH.json, both written as it runs (results/soak)
   --log-root DIR   where the logs and the tier lie (the directory for temporary files)
   --property k=v   for the nodes' server.properties; may be repeated

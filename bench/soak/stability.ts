@@ -13,7 +13,7 @@ export interface Series {
 }
 
 /** In a shorter run, logs are still filling after the first quarter. */
-export const minBeats = 12 * keptBeats;
+export const minRunBeats = 12 * keptBeats;
 /** The fraction of task runs that may fail, since restarts interrupt some of them. */
 const maxFailedShare = 0.1;
 
@@ -45,7 +45,7 @@ export function seriesOf({ samples }: Pick<Timeline, 'samples'>): Series[] {
 }
 
 export function isLongEnough({ samples, beatMs }: Timeline): boolean {
-  return (samples.at(-1)?.atMs ?? 0) >= minBeats * beatMs;
+  return (samples.at(-1)?.atMs ?? 0) >= minRunBeats * beatMs;
 }
 
 /** Empty if all is well. Growth counts only in a run that is long enough. */

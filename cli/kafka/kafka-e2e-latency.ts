@@ -15,7 +15,7 @@ import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.
 
 const readTimeoutMs = 60_000;
 /** The number of records per printed latency. */
-const shownEvery = 1000;
+const printInterval = 1000;
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);
@@ -33,7 +33,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
       await producer.send(record);
       await readBack(reader, record);
       const latencyMs = performance.now() - startMs;
-      if (index % shownEvery === 0) say(`${index}\t${doubleText(latencyMs)}`);
+      if (index % printInterval === 0) say(`${index}\t${doubleText(latencyMs)}`);
       latencies.add(latencyMs);
     }
     say(`Avg latency: ${latencies.averageMs.toFixed(4)} ms`);

@@ -115,12 +115,12 @@ export async function* removeController(client: Client, removal: Removal): Async
   yield `${isDryRun ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`;
 }
 
-const notThere: ReadonlySet<number> = new Set([errorCode.UNSUPPORTED_VERSION, errorCode.VOTER_NOT_FOUND]);
+const notAVoterErrors: ReadonlySet<number> = new Set([errorCode.UNSUPPORTED_VERSION, errorCode.VOTER_NOT_FOUND]);
 
 async function removeVoter(client: Client, { id, directoryId, unregisters }: Removal): Promise<void> {
   const request = { clusterId: null, voterId: id, voterDirectoryId: directoryId };
   const response = await client.call(apiKey.RemoveRaftVoter, request, { controller: true, timeoutMs });
-  if (unregisters && notThere.has(response.errorCode)) {
+  if (unregisters && notAVoterErrors.has(response.errorCode)) {
     throw partialRemovalError(
       `Failed to remove KRaft voter ${id}`,
       id,

@@ -117,7 +117,7 @@ export function readerSettings(properties: PropertyValues): ReaderSettings {
 
 const acquireModes = { batch_optimized: 'batch_optimized', record_limit: 'record_limit' } as const;
 /** Consumer properties that are either group configs or unsupported for share groups. */
-const notOfShareGroups = [
+const unsupportedShareConsumerKeys = [
   'auto.offset.reset',
   'enable.auto.commit',
   'group.instance.id',
@@ -133,7 +133,7 @@ const notOfShareGroups = [
 /** Throws CommandError. */
 export function shareSettings(properties: PropertyValues, group: string, topic: string): ShareConsumerSettings {
   if (group.trim() === '') throw new CommandError('You must provide a valid group.id in the consumer configuration.');
-  const refused = notOfShareGroups.filter((key) => properties.has(key));
+  const refused = unsupportedShareConsumerKeys.filter((key) => properties.has(key));
   if (refused.length > 0) throw new CommandError(`${refused.join(', ')} cannot be set when using a share group.`);
   return omitUndefined<ShareConsumerSettings>({
     group,

@@ -22,9 +22,9 @@ export function namePattern(text: string): NamePattern {
   return fullMatchPattern(alternatives, () => `${alternatives} is an invalid regex.`);
 }
 
-/** @param errorOf builds the message for an invalid expression. */
-function fullMatchPattern(expression: string, errorOf: (reason: string) => string): NamePattern {
-  const pattern = wrapErrors(() => new JavaPattern(expression), errorOf);
+/** @param formatMessage builds the message for an invalid expression. */
+function fullMatchPattern(expression: string, formatMessage: (reason: string) => string): NamePattern {
+  const pattern = wrapErrors(() => new JavaPattern(expression), formatMessage);
   return {
     test: (name) =>
       wrapErrors(
@@ -34,11 +34,11 @@ function fullMatchPattern(expression: string, errorOf: (reason: string) => strin
   };
 }
 
-function wrapErrors<T>(compute: () => T, errorOf: (reason: string) => string): T {
+function wrapErrors<T>(compute: () => T, formatMessage: (reason: string) => string): T {
   try {
     return compute();
   } catch (error) {
     if (!(error instanceof PatternError || error instanceof PatternEffortError)) throw error;
-    throw new CommandError(errorOf(error.message));
+    throw new CommandError(formatMessage(error.message));
   }
 }

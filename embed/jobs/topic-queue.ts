@@ -22,8 +22,8 @@ import { PendingAdds } from './pending-adds.ts';
 import { QueueWorker } from './queue-worker.ts';
 import { warnOfFailure, warnOfLoss } from './reports.ts';
 
-const ofAdd: Record<keyof AddOptions, true> = { key: true, headers: true, delayMs: true, timestampMs: true };
-const ofWork: Record<keyof WorkOptions, true> = {
+const addOptionNames: Record<keyof AddOptions, true> = { key: true, headers: true, delayMs: true, timestampMs: true };
+const workOptionNames: Record<keyof WorkOptions, true> = {
   concurrency: true,
   closeTimeoutMs: true,
   timeoutMs: true,
@@ -111,7 +111,7 @@ export class TopicQueue<Data> implements JobQueue<Data> {
   }
 
   work(handler: (job: Job<Data>) => unknown, options: WorkOptions = {}): JobWorker {
-    requireKnownNames(options, ofWork, 'work');
+    requireKnownNames(options, workOptionNames, 'work');
     const { client, clusterId, codec, warnOnce } = this;
     const { topic, group } = this.options;
     const { concurrency = 1, closeTimeoutMs = 30_000, timeoutMs = Number.POSITIVE_INFINITY } = options;
@@ -214,7 +214,7 @@ function sizeOf(encoded: unknown): number {
 }
 
 function extrasOf(options: AddOptions) {
-  requireKnownNames(options, ofAdd, 'add');
+  requireKnownNames(options, addOptionNames, 'add');
   const { key = null, headers = {}, delayMs = 0 } = options;
   if (key !== null && typeof key !== 'string') throw new TypeError(`key: a string is expected, not ${typeof key}`);
   if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs: a number is expected, not ${delayMs}`);

@@ -53,7 +53,7 @@ export class NodeFaults {
   async refresh(): Promise<boolean> {
     const { offsetMs, isolated } = this.directory.read();
     this.isolated = isolated;
-    this.network.closeCut();
+    this.network.closeCutConnections();
     if (!this.expiryClock.advanceTo(offsetMs)) return true;
     const wallMs = this.expiryClock.wallMs();
     const deadlineMs = performance.now() + catchUpTimeoutMs;

@@ -37,7 +37,7 @@ export class PartitionableNetwork implements NodeNetwork {
   };
 
   /** Closes the connections that are cut now. */
-  closeCut(): void {
+  closeCutConnections(): void {
     for (const [transport, port] of [...this.open]) if (this.isCut(port)) transport.destroy(true);
   }
 }

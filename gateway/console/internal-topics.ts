@@ -1,6 +1,11 @@
-const ofBrokers = ['__consumer_offsets', '__transaction_state', '__share_group_state', '__remote_log_metadata'];
+const brokerInternalTopics = [
+  '__consumer_offsets',
+  '__transaction_state',
+  '__share_group_state',
+  '__remote_log_metadata',
+];
 
 /** Topics that hold the state of brokers or of the registry. Metadata responses mark only some of them as internal. */
 export function isInternalTopic(name: string, schemasTopic: string): boolean {
-  return name === schemasTopic || ofBrokers.includes(name) || name.startsWith('_millrace_');
+  return name === schemasTopic || brokerInternalTopics.includes(name) || name.startsWith('_millrace_');
 }

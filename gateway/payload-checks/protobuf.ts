@@ -149,7 +149,7 @@ class ProtobufWalker {
   }
 
   private unknown(number: number, sort: number, end: number, level: number): void {
-    if (sort === wire.groupStart) this.message(nothingKnown, end, level + 1, number);
+    if (sort === wire.groupStart) this.message(emptyLayout, end, level + 1, number);
     else if (sort === wire.sized) this.at = this.delimitedEnd(end);
     else if (sort === wire.varint || sort === wire.eightBytes || sort === wire.fourBytes) this.skipScalar(sort, end);
     else throw new SchemaViolation(`field ${number} has no valid encoding`);
@@ -191,4 +191,4 @@ class ProtobufWalker {
   }
 }
 
-const nothingKnown: Layout = { fields: new Map(), required: [] };
+const emptyLayout: Layout = { fields: new Map(), required: [] };

@@ -11,10 +11,10 @@ const isStringArray: Check = (value) => Array.isArray(value) && value.every(isSt
 const isStringMap: Check = (value) => isObject(value) && Object.values(value).every(isString);
 const isTags: Check = (value) => isObject(value) && Object.values(value).every(isStringArray);
 
-const ofMetadata = { tags: isTags, properties: isStringMap, sensitive: isStringArray };
-const ofRuleSet = { ...Object.fromEntries(ruleKinds.map((kind) => [kind, Array.isArray])), enableAt: isString };
+const metadataFields = { tags: isTags, properties: isStringMap, sensitive: isStringArray };
+const ruleSetFields = { ...Object.fromEntries(ruleKinds.map((kind) => [kind, Array.isArray])), enableAt: isString };
 const texts = ['name', 'doc', 'kind', 'mode', 'type', 'expr', 'onSuccess', 'onFailure'];
-const ofRule = {
+const ruleFields = {
   ...Object.fromEntries(texts.map((name) => [name, isString])),
   tags: isStringArray,
   params: isStringMap,
@@ -23,15 +23,15 @@ const ofRule = {
 
 /** Validates the field types, because the schema's digest is computed from them. Throws HttpError. */
 export function metadataOf(value: unknown, name = 'metadata'): Metadata | undefined {
-  return checked<Metadata>(value, name, ofMetadata);
+  return checked<Metadata>(value, name, metadataFields);
 }
 
 /** Throws HttpError. */
 export function ruleSetOf(value: unknown, name = 'ruleSet'): RuleSet | undefined {
-  const set = checked<RuleSet>(value, name, ofRuleSet);
+  const set = checked<RuleSet>(value, name, ruleSetFields);
   if (set === undefined) return undefined;
   const rules = ruleKinds.flatMap((kind) =>
-    set[kind] === undefined ? [] : [[kind, set[kind].map((rule) => checked<Rule>(rule, 'a rule', ofRule) ?? {})]],
+    set[kind] === undefined ? [] : [[kind, set[kind].map((rule) => checked<Rule>(rule, 'a rule', ruleFields) ?? {})]],
   );
   return { ...set, ...Object.fromEntries(rules) };
 }

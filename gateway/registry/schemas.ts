@@ -14,7 +14,7 @@ const maxBytes = 1024 * 1024;
 const maxDependencies = 1000;
 const maxBytesWithDependencies = 16 * maxBytes;
 /** These limits keep the work on this thread to a few milliseconds. */
-const readingHere = 64 * 1024;
+const maxInlineReadCost = 64 * 1024;
 const stepsHere = 5000;
 const maxResultsLength = 16 * 1024 * 1024;
 /** Each round completes one long task. More rounds are needed only if the subject changes concurrently. */
@@ -132,7 +132,7 @@ export class Schemas {
     const key = keyOf(task);
     const known = this.#results.get(key);
     if (known !== undefined) return known;
-    if (parseCostOfTask(task, this.#reader) <= readingHere) {
+    if (parseCostOfTask(task, this.#reader) <= maxInlineReadCost) {
       try {
         return execute(task, this.#reader, new StepBudget(stepsHere));
       } catch (error) {

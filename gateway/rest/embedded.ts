@@ -21,7 +21,7 @@ export const schemaTypeOf: Readonly<Partial<Record<EmbeddedFormat, SchemaType>>>
 const codes = { invalidValue: 400, invalidSchema: 42205, noSchema: 42207 } as const;
 /** The registry's error codes for an invalid schema, and for a value that does not match its schema. */
 const registryInvalidSchema = 42201;
-const registryMisfit = 42203;
+const registryValidationFailed = 42203;
 
 /** Resolves the caller's schema choice. Registry errors are rethrown with REST proxy codes, which differ in meaning. */
 export async function chosenSchema(payloads: Payloads, choice: SchemaChoice): Promise<SchemaVersion> {
@@ -53,7 +53,7 @@ export async function encoded(
   try {
     return await payloads.encode(schema, value, messageIndexes);
   } catch (error) {
-    const isMisfit = error instanceof HttpError && error.code === registryMisfit;
+    const isMisfit = error instanceof HttpError && error.code === registryValidationFailed;
     throw isMisfit ? new HttpError(codes.invalidValue, error.message) : error;
   }
 }

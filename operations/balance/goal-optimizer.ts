@@ -10,7 +10,7 @@ const overheadBytes = 1e6;
 /** The search stride grows by one after each run of this many unhelpful partitions. */
 const missesPerSkip = 32;
 /** A partition that cannot move to the broker at all counts as a partial miss, as it says less about later ones. */
-const misfitPart = 0.5;
+const partialMissWeight = 0.5;
 /** Swaps are searched among this many partitions per side, and this many partner brokers. */
 const exchangeSample = 48;
 const exchangePartners = 6;
@@ -111,7 +111,7 @@ class GoalOptimizer {
         partitionLoad.addReassigned(this.passed.fill(0), from, to, 1);
         if (this.passed[this.measure] > 0 && isWorthReassigning(this.passed, from, to)) return partitionLoad;
         misses++;
-      } else if (means === 'copy') misses += misfitPart;
+      } else if (means === 'copy') misses += partialMissWeight;
       search.at += Math.floor(misses / missesPerSkip);
     }
     return null;

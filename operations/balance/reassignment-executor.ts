@@ -14,7 +14,7 @@ import type { ClusterProgress, ReassignableCluster } from './reassignable-cluste
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
 /** Polling a large cluster is costly, so the pause is this multiple of a poll's duration. */
-const pausePerLook = 4;
+const pollPauseFactor = 4;
 const progressEveryMs = 10_000;
 /** A health problem halves the throttle after this time, and stops the run after `stopAfterMs`. */
 const slowDownAfterMs = 3000;
@@ -190,7 +190,7 @@ export class ReassignmentExecutor {
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
       await this.adjustThrottleOrStop(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
       if (nowMs - this.reportedAtMs >= progressEveryMs) this.reportProgress(estimate);
-      await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pausePerLook * (nowMs - askedMs))));
+      await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pollPauseFactor * (nowMs - askedMs))));
     }
   }
 

@@ -36,7 +36,7 @@ async function tryDelete(client: Client, group: string): Promise<KafkaError | nu
 }
 
 /** Partition-level error codes. */
-const ofPartitions: ReadonlySet<number> = new Set([
+const partitionErrorCodes: ReadonlySet<number> = new Set([
   errorCode.GROUP_SUBSCRIBED_TO_TOPIC,
   errorCode.TOPIC_AUTHORIZATION_FAILED,
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -72,7 +72,7 @@ export async function deleteOffsets(
   const code =
     groupError === errorCode.NONE ? (deleted.find((each) => each.errorCode !== 0)?.errorCode ?? 0) : groupError;
   if (code === errorCode.NONE) say(`Request succeeded for deleting offsets from group ${group}.`);
-  else if (ofPartitions.has(code)) {
+  else if (partitionErrorCodes.has(code)) {
     say('\nError: Encountered some partition-level error, see the follow-up details.');
   } else say(`\nError: ${errorMessage(code)}`);
   const widths = [columnWidth(outcomes.map(({ topic }) => topic)), 10, 15];

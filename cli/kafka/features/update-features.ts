@@ -59,7 +59,7 @@ export async function updateFeatures(
   const response = await client.call(apiKey.UpdateFeatures, request, { controller: true, timeoutMs });
   let failureCount = 0;
   for (const [name, level] of [...levels].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const error = errorOf(response, name);
+    const error = featureUpdateError(response, name);
     if (error !== null) failureCount++;
     say(
       error === null
@@ -71,7 +71,10 @@ export async function updateFeatures(
 }
 
 /** Newer versions return a single error for all features. */
-function errorOf({ errorCode, errorMessage: text, results }: UpdateFeaturesResponse, name: string): string | null {
+function featureUpdateError(
+  { errorCode, errorMessage: text, results }: UpdateFeaturesResponse,
+  name: string,
+): string | null {
   const own = results.find(({ feature }) => feature === name);
   const [code, said] = errorCode !== 0 || own === undefined ? [errorCode, text] : [own.errorCode, own.errorMessage];
   return code === 0 ? null : (said ?? errorMessage(code));

@@ -15,7 +15,7 @@ export async function deleteShareGroups(client: Client, groups: readonly string[
   const deleted: string[] = [];
   const failures: string[] = [];
   for (const group of groups) {
-    const error = errorOf(group, states.get(group)) ?? (await deleteGroup(client, group));
+    const error = groupDeletionError(group, states.get(group)) ?? (await deleteGroup(client, group));
     if (error === null) deleted.push(`'${group}'`);
     else failures.push(`* Group '${group}' could not be deleted due to: ${exceptionText(error.code, error.text)}`);
   }
@@ -24,7 +24,7 @@ export async function deleteShareGroups(client: Client, groups: readonly string[
   if (deleted.length > 0) say(`\nThese share groups were deleted successfully: ${deleted.join(', ')}`);
 }
 
-function errorOf(group: string, state: string | undefined): KafkaError | null {
+function groupDeletionError(group: string, state: string | undefined): KafkaError | null {
   if (state === 'Empty') return null;
   return state === undefined
     ? new KafkaError(errorCode.GROUP_ID_NOT_FOUND, group, `Group '${group}' is not a share group.`)

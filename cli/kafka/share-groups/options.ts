@@ -61,7 +61,7 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
   if (parsed.has('describe')) checkDescribe(parsed);
   if (parsed.has('delete')) checkDelete(parsed);
   if (parsed.has('delete-offsets') && !(parsed.has('group') && parsed.has('topic'))) {
-    throw errorOf('delete-offsets', 'takes the following options: [group], [topic]');
+    throw optionError('delete-offsets', 'takes the following options: [group], [topic]');
   }
   if (parsed.has('reset-offsets')) checkReset(parsed);
   rejectConflictingOptions(parsed, 'group', ['all-groups', 'list']);
@@ -70,7 +70,7 @@ export function parseShareGroupsOptions(parameters: readonly string[]): ShareGro
   return { action: requireOneAction(parsed, actions, text), parsed };
 }
 
-export function errorOf(action: string, text: string): OptionError {
+export function optionError(action: string, text: string): OptionError {
   return new OptionError(`Option [${action}] ${text}`);
 }
 
@@ -88,31 +88,31 @@ export function rejectUnavailable(parsed: ParsedOptions, more: readonly string[]
 export function requireAny(parsed: ParsedOptions, action: string, names: readonly string[]): void {
   if (names.some((name) => parsed.has(name))) return;
   const shown = names.toSorted().map((name) => `[${name}]`);
-  throw errorOf(action, `takes one of these options: ${shown.join(', ')}`);
+  throw optionError(action, `takes one of these options: ${shown.join(', ')}`);
 }
 
 export function checkDescribe(parsed: ParsedOptions, views = ['members', 'offsets', 'state']): void {
   requireAny(parsed, 'describe', ['group', 'all-groups']);
   if (views.filter((name) => parsed.has(name)).length > 1) {
-    throw errorOf('describe', `takes at most one of these options: [${views.join('], [')}]`);
+    throw optionError('describe', `takes at most one of these options: [${views.join('], [')}]`);
   }
-  if (parsed.value('state') !== undefined) throw errorOf('describe', 'does not take a value for [state]');
+  if (parsed.value('state') !== undefined) throw optionError('describe', 'does not take a value for [state]');
 }
 
 function checkDelete(parsed: ParsedOptions): void {
   const count = ['group', 'all-groups'].filter((name) => parsed.has(name)).length;
-  if (count === 0) throw errorOf('delete', 'takes the options [group] or [all-groups].');
-  if (count === 2) throw errorOf('delete', 'takes either [group] or [all-groups], not both.');
+  if (count === 0) throw optionError('delete', 'takes the options [group] or [all-groups].');
+  if (count === 2) throw optionError('delete', 'takes either [group] or [all-groups], not both.');
   if (parsed.has('topic') || parsed.has('all-topics')) {
-    throw errorOf('delete', 'does not take the options [topic] or [all-topics].');
+    throw optionError('delete', 'does not take the options [topic] or [all-topics].');
   }
 }
 
 function checkReset(parsed: ParsedOptions): void {
   const count = ['dry-run', 'execute'].filter((name) => parsed.has(name)).length;
-  if (count === 2) throw errorOf('reset-offsets', 'only accepts one of [execute] and [dry-run]');
-  if (count === 0) throw errorOf('reset-offsets', 'takes the option: [execute] or [dry-run]');
-  if (!parsed.has('group')) throw errorOf('reset-offsets', 'takes the option: [group]');
+  if (count === 2) throw optionError('reset-offsets', 'only accepts one of [execute] and [dry-run]');
+  if (count === 0) throw optionError('reset-offsets', 'takes the option: [execute] or [dry-run]');
+  if (!parsed.has('group')) throw optionError('reset-offsets', 'takes the option: [group]');
   for (const names of [scopes, scenarios]) {
     requireAny(parsed, 'reset-offsets', names);
     for (const [index, name] of names.entries()) rejectConflictingOptions(parsed, name, names.slice(index + 1));

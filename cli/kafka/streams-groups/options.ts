@@ -4,7 +4,7 @@ import { commandConfig, requiredBootstrapServer } from '../../kit/connection-opt
 import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../../kit/option-program.ts';
 import { resetScenarios, scenarioOptions } from '../consumer-groups/options.ts';
-import { checkDescribe, errorOf, rejectUnavailable, requireAny } from '../share-groups/options.ts';
+import { checkDescribe, optionError, rejectUnavailable, requireAny } from '../share-groups/options.ts';
 
 const actions = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 const views = ['members', 'offsets', 'state', 'topology'];
@@ -79,15 +79,18 @@ export function parseStreamsGroupsOptions(parameters: readonly string[]): Stream
 
 function checkDeleteOffsets(named: readonly string[], hasTopics: boolean): void {
   if (named.length === 0 || !hasTopics)
-    throw errorOf('delete-offsets', 'takes the [group] and one of these options: [all-input-topics], [input-topic]');
+    throw optionError(
+      'delete-offsets',
+      'takes the [group] and one of these options: [all-input-topics], [input-topic]',
+    );
   if (named.length > 1)
-    throw errorOf('delete-offsets', `supports only one [group] at a time, but found: [${named.join(', ')}]`);
+    throw optionError('delete-offsets', `supports only one [group] at a time, but found: [${named.join(', ')}]`);
 }
 
 function checkReset(parsed: ParsedOptions): void {
   if (parsed.has('dry-run') === parsed.has('execute')) {
     const text = parsed.has('execute') ? 'only accepts one of [execute] and' : 'takes the option: [execute] or';
-    throw errorOf('reset-offsets', `${text} [dry-run]`);
+    throw optionError('reset-offsets', `${text} [dry-run]`);
   }
   requireAny(parsed, 'reset-offsets', groups);
   for (const [index, name] of resetScenarios.entries())
@@ -98,7 +101,7 @@ function checkInternalTopics(parsed: ParsedOptions): void {
   const all = 'delete-all-internal-topics';
   if (parsed.has(all)) {
     requireAny(parsed, all, ['delete', 'reset-offsets']);
-    if (parsed.has('dry-run')) throw errorOf(all, 'takes [execute] when [reset-offsets] is used.');
+    if (parsed.has('dry-run')) throw optionError(all, 'takes [execute] when [reset-offsets] is used.');
   } else if (parsed.has('delete-internal-topic') && !(parsed.has('reset-offsets') && parsed.has('execute')))
-    throw errorOf('delete-internal-topic', 'takes [reset-offsets] when [execute] is used.');
+    throw optionError('delete-internal-topic', 'takes [reset-offsets] when [execute] is used.');
 }

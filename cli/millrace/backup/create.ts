@@ -37,7 +37,7 @@ const maxFetchBytes = 4 * 1024 * 1024;
 /** A segment counts as small below this fraction of the full size. */
 const smallShare = 1 / 32;
 /** How many partitions may upload small segments, in addition to those being read. */
-const smallAtOnce = 32;
+const maxConcurrentSmallUploads = 32;
 
 export interface CreateOptions {
   /** Topic names with `*` wildcards; null for the whole cluster. */
@@ -243,7 +243,7 @@ class BackupRun {
     const work = [...topics.values()]
       .sort((a, b) => Number(b.settings.isCompacted) - Number(a.settings.isCompacted))
       .flatMap((topic) => topic.point.ends.map((_, partition) => ({ topic, partition })));
-    await inParallel(work, parallel + smallAtOnce, async ({ topic, partition }) => {
+    await inParallel(work, parallel + maxConcurrentSmallUploads, async ({ topic, partition }) => {
       const { id, name } = topic.point.topic;
       if (!topics.has(id)) return;
       try {

@@ -8,7 +8,7 @@ import { errorCode } from '../../../engine/protocol/errors.ts';
 
 const namesPerRequest = 250;
 /** Reassignments set these throttles temporarily. They contain node IDs, so they are meaningless in another cluster. */
-const ofMoves = /^(leader|follower)\.replication\.throttled\./;
+const throttleConfigPattern = /^(leader|follower)\.replication\.throttled\./;
 
 export interface SavedSettings {
   /** The resource's own config overrides. */
@@ -34,7 +34,9 @@ export async function readSettings(client: Client, owner: 'topic' | 'group', nam
       const setting = (key: string): string => each.configs.find(({ name }) => name === key)?.value ?? '';
       const limit = (key: string): number => (setting('cleanup.policy').includes('delete') ? Number(setting(key)) : -1);
       const own = each.configs.flatMap(({ name, value, configSource: source }) =>
-        source === configSource[owner] && value !== null && !ofMoves.test(name) ? [[name, value] as const] : [],
+        source === configSource[owner] && value !== null && !throttleConfigPattern.test(name)
+          ? [[name, value] as const]
+          : [],
       );
       found.set(each.resourceName, {
         own: Object.fromEntries(own),

@@ -6,7 +6,7 @@ type Cause = 'timedOut' | 'left' | 'joined' | 'other';
 
 /** In order of precedence, because a member that timed out or left also counts as joined when it returns. */
 const causes: readonly Cause[] = ['timedOut', 'left', 'joined', 'other'];
-const blamedFrom = 0.3;
+const minCauseFraction = 0.3;
 
 const because: Readonly<Record<Cause, string>> = {
   timedOut: 'because members timed out',
@@ -30,7 +30,7 @@ export function explain(group: string, rebalances: readonly PastRebalance[]): st
   if (first === undefined || last === undefined) return [`${group}: no rebalance since its coordinator was started`];
   const found = rebalances.map(causeOf);
   const timesOf = (cause: Cause): number => found.filter((each) => each === cause).length;
-  const cause = causes.find((each) => timesOf(each) >= blamedFrom * found.length)!;
+  const cause = causes.find((each) => timesOf(each) >= minCauseFraction * found.length)!;
   const minutes = Math.ceil((last.atMs - first.atMs) / 60_000);
   const count = found.length === 1 ? '1 rebalance' : `${found.length} rebalances within ${minutes} min`;
   return [

@@ -5,7 +5,7 @@ import { isSensitive } from '../../../engine/metadata/config/types.ts';
 export const hidden = '[hidden]';
 
 /** Shorter values would cause false positives. */
-const shortestSecret = 6;
+const minSecretLength = 6;
 
 /** Patterns that match secrets. All have bounded backtracking. */
 const forms: readonly (readonly [RegExp, string])[] = [
@@ -49,7 +49,7 @@ export class Secrets {
 
   private register(...values: readonly string[]): void {
     for (const value of values.map((each) => each.trim())) {
-      if (value.length >= shortestSecret) this.known.add(value).add(JSON.stringify(value).slice(1, -1));
+      if (value.length >= minSecretLength) this.known.add(value).add(JSON.stringify(value).slice(1, -1));
     }
   }
 }

@@ -7,10 +7,10 @@ import { isCaughtUp, votersIn } from '../../../operations/node/safety.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 
 /** A controller with `controller.quorum.auto.join.enable` may make the same change first. */
-const doneAlready: ReadonlySet<number> = new Set([errorCode.DUPLICATE_VOTER, errorCode.VOTER_NOT_FOUND]);
+const alreadyAppliedErrors: ReadonlySet<number> = new Set([errorCode.DUPLICATE_VOTER, errorCode.VOTER_NOT_FOUND]);
 
 function ignoreAlreadyDone(error: unknown): void {
-  if (!(error instanceof KafkaError && doneAlready.has(error.code))) throw error;
+  if (!(error instanceof KafkaError && alreadyAppliedErrors.has(error.code))) throw error;
 }
 
 /** False for a static quorum (`controller.quorum.voters`). */

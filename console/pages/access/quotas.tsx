@@ -21,14 +21,14 @@ interface Quota {
 const path = '/console/api/quotas';
 const refreshMs = 5000;
 
-const ofClients = {
+const clientQuotaLabels = {
   producer_byte_rate: 'Produce rate (bytes/s)',
   consumer_byte_rate: 'Fetch rate (bytes/s)',
   request_percentage: 'Request time (% of a thread)',
   controller_mutation_rate: 'Partition mutations per second',
 };
-const ofAddresses = { connection_creation_rate: 'Connections per second' };
-const names: Readonly<Record<string, string>> = { ...ofClients, ...ofAddresses };
+const ipQuotaLabels = { connection_creation_rate: 'Connections per second' };
+const names: Readonly<Record<string, string>> = { ...clientQuotaLabels, ...ipQuotaLabels };
 
 const types: Readonly<Record<string, string>> = { user: 'User', 'client-id': 'Client id', ip: 'Address' };
 const kinds = {
@@ -138,7 +138,7 @@ function QuotaForm({ quota, saved, cancelled }: QuotaFormProps) {
     if (quota !== undefined) place.current?.querySelector('input')?.focus();
   }, []);
   const isOfAddress = quota === undefined ? kind === 'address' : 'ip' in quota.entity;
-  const keys = Object.entries(isOfAddress ? ofAddresses : ofClients);
+  const keys = Object.entries(isOfAddress ? ipQuotaLabels : clientQuotaLabels);
   const submit = onSubmit((form) =>
     run(async () => {
       const entity =

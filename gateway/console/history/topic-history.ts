@@ -39,7 +39,7 @@ const usualLimits: HistoryLimits = { longestMs: 12 * 3_600_000, maxValues: 2_500
 const recentMs = 30 * 60_000;
 const firstStepMs = 60_000;
 /** The number of samples between cleanups. */
-const tidiedEvery = 60;
+const samplesPerDownsample = 60;
 
 /**
  * The recent history of a cluster's topics. Idle topics use almost no memory. With many busy topics, older values are
@@ -62,7 +62,7 @@ export class TopicHistory {
     this.sampleTimesMs.push(atMs);
     for (const name of this.topics.keys()) if (!topics.has(name)) this.topics.delete(name);
     for (const [name, state] of topics) this.recordTopic(atMs, name, state);
-    if (++this.samplesSinceDownsample >= tidiedEvery) this.downsample(atMs);
+    if (++this.samplesSinceDownsample >= samplesPerDownsample) this.downsample(atMs);
   }
 
   /** Null for a topic that was not seen yet. */

@@ -6,7 +6,7 @@ import { offsetsAt } from '../place-text.ts';
 import { requiredText } from '../query.ts';
 import { offsetsByPartition } from '../shapes.ts';
 
-export const deletions = object({ offsets: offsetsByPartition });
+export const deleteRecordsBody = object({ offsets: offsetsByPartition });
 
 /** Previews a deletion, with a row per partition for the offsets in [`from`, `to`). Throws HttpError. */
 export async function plannedDeletions(client: Client, call: Call): Promise<object[]> {

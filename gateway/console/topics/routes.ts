@@ -11,7 +11,7 @@ import { isInternalTopic } from '../internal-topics.ts';
 import { rangesOf } from '../ranges.ts';
 import type { ConsoleServices } from '../services.ts';
 import { bytesBy, replicaSizes, tieredSizes } from '../sizes.ts';
-import { deletions, plannedDeletions } from './delete-records.ts';
+import { deleteRecordsBody, plannedDeletions } from './delete-records.ts';
 
 const one = '/console/api/topics/:topic';
 
@@ -57,7 +57,7 @@ export function topicRoutes({ client, schemasTopic }: ConsoleServices): Route[] 
       summary: 'Previews the deletion of records before an offset, a time, or latest',
       handle: async (call) => plannedDeletions(await client(), call),
     },
-    withBody(deletions, {
+    withBody(deleteRecordsBody, {
       method: 'POST',
       path: `${one}/deletion`,
       summary: 'Deletes the records before the offset that is given for each partition',
@@ -115,7 +115,11 @@ async function contents(client: Client): Promise<object> {
     for (const [index, { topic }] of some.entries()) {
       const [first, end] = [starts![index]!, ends![index]!];
       if ('offset' in first && 'offset' in end)
-        counted.push({ topic, records: end.offset - first.offset, tieredRecords: onlyInTier(first, locals![index]!) });
+        counted.push({
+          topic,
+          records: end.offset - first.offset,
+          tieredRecords: countRemoteOnlyRecords(first, locals![index]!),
+        });
     }
   }
   const byTopic = Map.groupBy(counted, ({ topic }) => topic);
@@ -134,7 +138,7 @@ async function contents(client: Client): Promise<object> {
 const offsetKinds = ['earliest', 'latest', 'earliest-local'] as const;
 
 /** Records below the local log start offset use no disk space. Brokers without tiering may not report that offset. */
-function onlyInTier(start: FoundOffset, localStart: Outcome<FoundOffset>): number {
+function countRemoteOnlyRecords(start: FoundOffset, localStart: Outcome<FoundOffset>): number {
   return 'offset' in localStart ? Math.max(0, localStart.offset - start.offset) : 0;
 }
 
@@ -159,7 +163,7 @@ async function details(client: Client, name: string, hasInternalName: boolean): 
     ]);
     const offsetsOf = (found: typeof starts) => new Map(found.map((each) => [each.partition, each.offset]));
     const [first, end] = [offsetsOf(starts), offsetsOf(ends)];
-    const inTier = new Map(starts.map((each, index) => [each.partition, onlyInTier(each, locals[index]!)]));
+    const inTier = new Map(starts.map((each, index) => [each.partition, countRemoteOnlyRecords(each, locals[index]!)]));
     const replicaName = (partition: number, broker: number): string => `${partition} ${broker}`;
     const bytes = bytesBy(sizes, ({ partition, broker }) => replicaName(partition, broker));
     const described = partitions.map((each) => ({

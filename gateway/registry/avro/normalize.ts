@@ -37,11 +37,11 @@ function memoize(schema: AvroNamed, normalized: AvroNamed, done: Map<AvroNamed, 
   return normalized;
 }
 
-const ofLogicalTypes = ['logicalType', 'precision', 'scale'];
+const logicalTypeAttributes = ['logicalType', 'precision', 'scale'];
 
 /** Logical type attributes come first. */
 function sortedAttributes(properties: Properties): Properties {
-  const own = ofLogicalTypes.filter((name) => 'logicalType' in properties && name in properties);
+  const own = logicalTypeAttributes.filter((name) => 'logicalType' in properties && name in properties);
   const names = Object.keys(properties).toSorted();
   return Object.fromEntries([...own, ...names].map((name) => [name, sorted(properties[name])]));
 }

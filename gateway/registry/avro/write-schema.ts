@@ -64,10 +64,10 @@ function attributesOf(properties: Properties): Properties {
 }
 
 /** Names that would be mistaken for Avro's built-in types. */
-const ofAvro = /^(?:record|enum|array|map|union|fixed|string|bytes|int|long|float|double|boolean|null)$/;
+const builtInTypeName = /^(?:record|enum|array|map|union|fixed|string|bytes|int|long|float|double|boolean|null)$/;
 
 /** Uses the short name within the same namespace. */
 function nameWithin(name: string, namespace: string): string {
   const short = shortName(name);
-  return namespaceOf(name) === namespace && !ofAvro.test(short) ? short : name;
+  return namespaceOf(name) === namespace && !builtInTypeName.test(short) ? short : name;
 }

@@ -68,7 +68,7 @@ const rules: Readonly<Record<string, Rule>> = {
 };
 
 /** In draft 4, `exclusiveMaximum` modifies `maximum`, and newer keywords are ignored. */
-const ofDraft4: Readonly<Record<string, Rule | undefined>> = {
+const draft4Rules: Readonly<Record<string, Rule | undefined>> = {
   ...rules,
   exclusiveMaximum: flag,
   exclusiveMinimum: flag,
@@ -76,14 +76,14 @@ const ofDraft4: Readonly<Record<string, Rule | undefined>> = {
 };
 
 /** Since 2020, the schemas of the first items are in `prefixItems`. */
-const since2020: typeof ofDraft4 = { ...rules, items: schema };
+const since2020: typeof draft4Rules = { ...rules, items: schema };
 
 /** The first keyword with an invalid value and what was expected, or undefined. */
 export function invalidKeyword(
   node: JsonObject,
   { year }: Draft,
 ): readonly [keyword: string, what: string] | undefined {
-  const own = year === 2013 ? ofDraft4 : year === 2020 ? since2020 : rules;
+  const own = year === 2013 ? draft4Rules : year === 2020 ? since2020 : rules;
   for (const [keyword, value] of Object.entries(node)) {
     const rule = Object.hasOwn(own, keyword) ? own[keyword] : undefined;
     if (rule !== undefined && !rule[0](value)) return [keyword, rule[1]];

@@ -5,10 +5,10 @@ import { isObject, isSchema, type JsonObject, type JsonSchema } from './node.ts'
 const nowhere = 'schema://here/';
 
 /** Keywords whose values are data, not schemas. */
-const ofValues: ReadonlySet<string> = new Set(['enum', 'const', 'default', 'examples']);
+const dataKeywords: ReadonlySet<string> = new Set(['enum', 'const', 'default', 'examples']);
 
 /** Keywords that map names to schemas. The names may look like keywords. */
-const ofNames: ReadonlySet<string> = new Set([
+const schemaMapKeywords: ReadonlySet<string> = new Set([
   'properties',
   'patternProperties',
   'definitions',
@@ -78,7 +78,7 @@ export class JsonReferences {
     }
     const own = isNames ? base : this.register(value, base);
     for (const [key, each] of Object.entries(value))
-      if (isNames || !ofValues.has(key)) this.enter(each, own, !isNames && ofNames.has(key));
+      if (isNames || !dataKeywords.has(key)) this.enter(each, own, !isNames && schemaMapKeywords.has(key));
   }
 
   /** Returns the schema's base URI. */

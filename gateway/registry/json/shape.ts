@@ -88,9 +88,9 @@ interface Target {
 }
 
 const conditional = ['if', 'then', 'else'];
-const ofText = ['maxLength', 'minLength', 'pattern'];
-const ofNumber = ['maximum', 'minimum', 'exclusiveMaximum', 'exclusiveMinimum', 'multipleOf'];
-const ofObject = [
+const stringKeywords = ['maxLength', 'minLength', 'pattern'];
+const numberKeywords = ['maximum', 'minimum', 'exclusiveMaximum', 'exclusiveMinimum', 'multipleOf'];
+const objectKeywords = [
   'properties',
   'patternProperties',
   'additionalProperties',
@@ -103,7 +103,7 @@ const ofObject = [
   'minProperties',
   'propertyNames',
 ];
-const ofArray = [
+const arrayKeywords = [
   'items',
   'prefixItems',
   'additionalItems',
@@ -208,10 +208,10 @@ export class ShapeReader {
     const { type } = node;
     const types = new Set((Array.isArray(type) ? type : type === undefined ? [] : [type]).map(String));
     const others = [
-      ['string', ofText],
-      ['number', ofNumber],
-      ['object', ofObject],
-      ['array', ofArray],
+      ['string', stringKeywords],
+      ['number', numberKeywords],
+      ['object', objectKeywords],
+      ['array', arrayKeywords],
     ] as const;
     const untold = others.filter(
       ([name, keywords]) =>

@@ -87,7 +87,7 @@ async function deliverAll(producer: Producer, records: readonly ProducerRecord[]
   return Promise.all(deliveries);
 }
 
-const refusedToCaller: ReadonlyMap<number, number> = new Map([
+const authErrorCodes: ReadonlyMap<number, number> = new Map([
   [errorCode.SASL_AUTHENTICATION_FAILED, 40101],
   [errorCode.TOPIC_AUTHORIZATION_FAILED, 40301],
   [errorCode.CLUSTER_AUTHORIZATION_FAILED, 40301],
@@ -99,7 +99,7 @@ function describeOutcome(outcome: Outcome) {
     return { partition, offset, error_code: null, error: null };
   }
   const isKafka = outcome instanceof KafkaError;
-  const code = isKafka ? refusedToCaller.get(outcome.code) : undefined;
+  const code = isKafka ? authErrorCodes.get(outcome.code) : undefined;
   const otherwise = !isKafka || outcome.isRetriable ? 50003 : 50002;
   const error = isKafka ? outcome.text : outcome.message;
   return { partition: null, offset: null, error_code: code ?? otherwise, error };

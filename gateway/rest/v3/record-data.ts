@@ -56,13 +56,13 @@ export async function encodedData(
   return { bytes, described: { type: typeOfSchema[stored.schemaType], ...named, size: bytes.length } };
 }
 
-const ofSchema = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema'] as const;
+const schemaFields = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema'] as const;
 
 /** Rejects conflicting fields, because ignoring one would write a record that the caller did not intend. */
 function rejectConflictingFields(given: RecordData, type: string | undefined): void {
   if (type !== undefined && !plainTypes.includes(type) && schemaTypes[type] === undefined)
     throw new HttpError(400, `unknown type: ${given.type}`);
-  const named = ofSchema.filter((name) => given[name] !== undefined);
+  const named = schemaFields.filter((name) => given[name] !== undefined);
   if (type !== undefined && plainTypes.includes(type) && named.length > 0)
     throw new HttpError(400, `'type=${type}' cannot be used with '${named[0]}'.`);
   if (given.subject !== undefined && given.subject_name_strategy !== undefined)
@@ -84,7 +84,7 @@ async function schemaFor(
   // With a schema ID, the subject name strategy is irrelevant.
   const strategy = id === undefined ? (given.subject_name_strategy ?? 'TOPIC_NAME') : 'TOPIC_NAME';
   const subject = given.subject ?? subjectBy(strategy, of, schema, schemaType ?? 'AVRO');
-  const isChosen = type !== undefined || ofSchema.some((name) => given[name] !== undefined);
+  const isChosen = type !== undefined || schemaFields.some((name) => given[name] !== undefined);
   if (!isChosen) return newestSchema(payloads, subject);
   return chosenSchema(payloads, { schemaType, subject, id, version, schema });
 }

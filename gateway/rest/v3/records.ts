@@ -16,15 +16,15 @@ import { type ClusterCall, clusterHandler } from './services.ts';
 const maxEntries = 10_000;
 /** The limits on a stream's in-flight records. */
 const inOneStream = { maxItems: 1000, maxSize: 1024 * 1024 };
-const ofRecord = {
+const recordFields = {
   partition_id: optional(int32),
   headers: optional(listOf(object({ name: text, value: optional(text) }))),
   key: optional(recordData),
   value: optional(recordData),
   timestamp: optional(time),
 };
-const newRecord = object(ofRecord);
-const batch = object({ entries: listOf(object({ id: anything, ...ofRecord })) });
+const newRecord = object(recordFields);
+const batch = object({ entries: listOf(object({ id: anything, ...recordFields })) });
 
 interface Response {
   /** 200 if the record was written. */

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkNames, checkOptions, checkTopics, ofBroker, ofRead } from '../../../embed/check-options.ts';
+import {
+  brokerOptionNames,
+  checkNames,
+  checkOptions,
+  checkTopics,
+  readOptionNames,
+} from '../../../embed/check-options.ts';
 
 test('an unknown option causes a warning that names it, and no error', (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  checkNames({ propertys: {} }, ofBroker, 'startBroker');
-  checkNames({ nodes: 3 }, ofBroker, 'startBroker');
-  checkNames({ timeoutS: 5 }, ofRead, 'read');
+  checkNames({ propertys: {} }, brokerOptionNames, 'startBroker');
+  checkNames({ nodes: 3 }, brokerOptionNames, 'startBroker');
+  checkNames({ timeoutS: 5 }, readOptionNames, 'read');
   checkTopics({ orders: { partition: 3 }, bills: { partitions: 3 } });
   assert.deepEqual(
     mock.calls.map((call) => call.arguments[0]),

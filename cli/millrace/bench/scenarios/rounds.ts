@@ -4,7 +4,7 @@
  */
 import type { Measurement } from '../results/report.ts';
 
-const roundsThatAgree = 3;
+const requiredSteadyRounds = 3;
 /** The largest ratio between the highest and lowest of the rounds that counts as steady. */
 const maxDisagreement = 1.1;
 /** A side that is not steady after its minimum warm-up gets extra time: twice the minimum, capped at this limit. */
@@ -53,13 +53,13 @@ export class RoundSeries<Outcome> {
   }
 
   private isSteady(): boolean {
-    return hasSettled(this.warmUpRounds.slice(-roundsThatAgree).map((each) => this.contender.levelOf(each)));
+    return hasSettled(this.warmUpRounds.slice(-requiredSteadyRounds).map((each) => this.contender.levelOf(each)));
   }
 }
 
 export function hasSettled(levels: readonly number[]): boolean {
-  const last = levels.slice(-roundsThatAgree);
-  return last.length === roundsThatAgree && Math.max(...last) <= maxDisagreement * Math.min(...last);
+  const last = levels.slice(-requiredSteadyRounds);
+  return last.length === requiredSteadyRounds && Math.max(...last) <= maxDisagreement * Math.min(...last);
 }
 
 export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {

@@ -47,8 +47,8 @@ function readPlatform(platform: Field, declared: DesiredState): void {
     'ksql',
   );
   const { instances, rbac } = schema_registry.only('instances', 'rbac');
-  const { quotas, ...ofBrokers } = kafka.only('quotas', 'instances', 'rbac');
-  for (const fields of [others, { rbac }, ofBrokers]) noteIgnored(fields, declared);
+  const { quotas, ...brokerFields } = kafka.only('quotas', 'instances', 'rbac');
+  for (const fields of [others, { rbac }, brokerFields]) noteIgnored(fields, declared);
   for (const instance of instances.list()) readRegistry(instance, declared);
   for (const quota of quotas.list()) {
     const { principal, ...limits } = quota.only(

@@ -37,7 +37,7 @@ type Owner = 'topic' | 'broker' | 'group';
 export type SettingsByName = ReadonlyMap<string, readonly Setting[]>;
 
 /** Reassignments set these throttles temporarily. */
-const ofMoves = /^(leader|follower)\.replication\.throttled\.|^replica\.alter\.log\.dirs\.io\.max/;
+const throttleConfigPattern = /^(leader|follower)\.replication\.throttled\.|^replica\.alter\.log\.dirs\.io\.max/;
 /** `configType` of DescribeConfigs. */
 const types = { boolean: 1, int: 3, short: 4, long: 5, double: 6, list: 7 } as const;
 
@@ -155,7 +155,8 @@ function flagDataLoss(change: Difference, values: Edit['values'], before: readon
 function declarable(own: readonly Setting[]): Setting[] {
   const isOfDrain = ({ name, value }: Setting): boolean =>
     name === 'cordoned.log.dirs' && (value === '*' || value === '');
-  const isManaged = (each: Setting): boolean => ofMoves.test(each.name) || isOfDrain(each) || isMirrorKey(each.name);
+  const isManaged = (each: Setting): boolean =>
+    throttleConfigPattern.test(each.name) || isOfDrain(each) || isMirrorKey(each.name);
   return own.filter((each) => each.value !== null && !isManaged(each));
 }
 

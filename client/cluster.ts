@@ -10,7 +10,7 @@ import { type Address, addressText, parseAddresses } from './addresses.ts';
 import { Attempts } from './attempts.ts';
 import type { KnownBroker } from './broker.ts';
 import { ClientConnections } from './connections.ts';
-import { KafkaError, throwIfError } from './errors.ts';
+import { KafkaError, NoResponse, throwIfError } from './errors.ts';
 import { type ClientSettings, type ConnectSettings, defaultSettings } from './settings.ts';
 import { monotonicMs } from './timers.ts';
 
@@ -67,9 +67,11 @@ export class KnownCluster implements AsyncDisposable {
   private readonly abort = new AbortController();
   private readonly nodes = new Map<number, Address>();
   private readonly topics = new Map<string, CachedTopic>();
+  /** For each topic, the broker that last reported it. An entry remains until that broker denies the topic. */
+  private readonly reporters = new Map<string, KnownBroker>();
   private readonly coordinators = new Map<string, number>();
   private controllerId = -1;
-  private readonly lookUps = new Map<boolean, LookUp>();
+  private readonly lookUps = new Map<boolean | KnownBroker, LookUp>();
   private canonicalBootstrap: readonly Address[] | undefined;
   private turn = 0;
 
@@ -166,12 +168,19 @@ export class KnownCluster implements AsyncDisposable {
    * auto-creation.
    */
   async readMetadata(names: readonly string[] | null, creates = false): Promise<MetadataResponse> {
-    const broker = await this.anyNode();
+    return this.readMetadataFrom(await this.anyNode(), names, creates);
+  }
+
+  private async readMetadataFrom(
+    broker: KnownBroker,
+    names: readonly string[] | null,
+    creates: boolean,
+  ): Promise<MetadataResponse> {
     const topics = names === null ? null : names.map((name) => ({ name, topicId: zeroUuid }));
     const response = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
     throwIfError(response.errorCode, 'Metadata');
     this.updateBrokers(response);
-    for (const topic of response.topics) this.updateTopic(topic);
+    for (const topic of response.topics) this.updateTopic(topic, broker);
     return response;
   }
 
@@ -181,13 +190,23 @@ export class KnownCluster implements AsyncDisposable {
       cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
     const cached = this.topics.get(name);
     if (isFresh(cached)) return cached.topic;
-    for (let asked = 1; ; asked++) {
-      const code = (await this.batchLookup(name, creates)).get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      const read = this.topics.get(name);
-      if (isFresh(read)) return read.topic;
-      // A broker may not yet know a new topic that another broker has reported, so the other brokers are asked too.
-      const mayLag = cached !== undefined && code === errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      if (!mayLag || asked >= this.nodes.size) throw new KafkaError(code, `topic ${name}`);
+    const code = (await this.batchLookup(name, creates)).get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) await this.confirmUnknown(name);
+    const read = this.topics.get(name);
+    if (isFresh(read)) return read.topic;
+    throw new KafkaError(code, `topic ${name}`);
+  }
+
+  /** A broker may not have learned of a new topic yet, so the broker that has reported the topic is asked again. */
+  private async confirmUnknown(name: string): Promise<void> {
+    const reporter = this.reporters.get(name);
+    if (reporter === undefined) return;
+    try {
+      await this.batchLookup(name, false, reporter);
+    } catch (error) {
+      if (!(error instanceof NoResponse)) throw error;
+      // The other broker's response stands if the reporter is gone.
+      this.reporters.delete(name);
     }
   }
 
@@ -205,6 +224,7 @@ export class KnownCluster implements AsyncDisposable {
   /** Removes a deleted topic from the cache. */
   removeTopic(name: string): void {
     this.topics.delete(name);
+    this.reporters.delete(name);
   }
 
   /** Returns the leader's node ID. Throws KafkaError, including if the partition has no leader. */
@@ -238,18 +258,19 @@ export class KnownCluster implements AsyncDisposable {
     this.coordinators.delete(`${kind} ${key}`);
   }
 
-  /** Batches concurrent topic lookups into one request. */
-  private batchLookup(name: string, creates: boolean): Promise<ReadonlyMap<string, number>> {
-    let lookUp = this.lookUps.get(creates);
+  /** Batches concurrent topic lookups into one request, to any broker unless one is given. */
+  private batchLookup(name: string, creates: boolean, broker?: KnownBroker): Promise<ReadonlyMap<string, number>> {
+    const key = broker ?? creates;
+    let lookUp = this.lookUps.get(key);
     if (lookUp === undefined) {
       const names = new Set<string>();
       const errors = Promise.resolve().then(async () => {
-        this.lookUps.delete(creates);
-        const { topics } = await this.readMetadata([...names], creates);
+        this.lookUps.delete(key);
+        const { topics } = await this.readMetadataFrom(broker ?? (await this.anyNode()), [...names], creates);
         return new Map(topics.map((topic) => [topic.name ?? '', topic.errorCode]));
       });
       lookUp = { names, errors };
-      this.lookUps.set(creates, lookUp);
+      this.lookUps.set(key, lookUp);
     }
     lookUp.names.add(name);
     return lookUp.errors;
@@ -275,12 +296,15 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /** A lagging broker may report a stale leader, so the higher leader epoch wins. */
-  private updateTopic({ errorCode: code, name, topicId, isInternal, partitions }: MetadataResponseTopic): void {
+  private updateTopic(reported: MetadataResponseTopic, broker: KnownBroker): void {
+    const { errorCode: code, name, topicId, isInternal, partitions } = reported;
     if (name === null) return;
     if (code !== errorCode.NONE) {
       this.topics.delete(name);
+      if (this.reporters.get(name) === broker) this.reporters.delete(name);
       return;
     }
+    this.reporters.set(name, broker);
     const before = this.topics.get(name)?.topic;
     // Without ids, a lower epoch may also belong to a new topic of the same name.
     const isSameTopic = before?.id === topicId && topicId !== zeroUuid;

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { connect } from '../../../client/client.ts';
@@ -14,44 +15,78 @@ const unknown = { name: 't', errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION };
 
 /** Starts three brokers, which all know the topic until the test changes `state.knownBy`. */
 async function startCluster(t: TestContext) {
-  const state = { knownBy: nodeIds, metadataRequests: 0 };
+  const state = { knownBy: nodeIds, metadataRequests: 0, lastBroker: -1 };
   const brokers: ScriptedBroker[] = [];
   for (const id of nodeIds) {
     const broker = await ScriptedBroker.listen(({ key }) => {
       if (key === apiKey.DeleteTopics) return { responses: [{ name: 't' }] };
       if (key !== apiKey.Metadata) return null;
       state.metadataRequests++;
+      state.lastBroker = id;
       return {
         brokers: brokers.map(({ port }, nodeId) => ({ nodeId, host: '127.0.0.1', port })),
         controllerId: 0,
         topics: [state.knownBy.includes(id) ? present : unknown],
       };
     });
-    t.after(() => broker[Symbol.asyncDispose]());
     brokers.push(broker);
   }
+  const running = new Set(nodeIds);
+  const stop = async (id: number): Promise<void> => {
+    if (running.delete(id)) await brokers[id]![Symbol.asyncDispose]();
+  };
+  t.after(() => Promise.all(nodeIds.map(stop)));
   const client = await connect({ bootstrap: brokers[0]!.bootstrap });
   t.after(() => client.close());
-  return { state, admin: client.admin };
+  return { state, admin: client.admin, stop };
 }
 
-test('a listed topic is found although two of three brokers do not know it yet', async (t) => {
-  const { state, admin } = await startCluster(t);
-  assert.deepEqual(await admin.topics(), ['t']);
-  for (const id of [...nodeIds, 0, 0, 2, 1]) {
-    state.knownBy = [id];
-    assert.equal((await admin.topic('t')).partitions.length, 1);
+/** Lists the topics until the given broker has responded, so that it is the last one to have reported the topic. */
+async function listOn(id: number, { state, admin }: Awaited<ReturnType<typeof startCluster>>): Promise<void> {
+  state.knownBy = nodeIds;
+  do await admin.topics();
+  while (state.lastBroker !== id);
+}
+
+test('a listed topic is found although the other brokers do not know it yet', async (t) => {
+  const cluster = await startCluster(t);
+  for (const id of nodeIds) {
+    await listOn(id, cluster);
+    cluster.state.knownBy = [id];
+    for (let count = 0; count < 5; count++) assert.equal((await cluster.admin.topic('t')).partitions.length, 1);
   }
 });
 
-test('a topic that another client deleted is unknown after one request to each broker', async (t) => {
-  const { state, admin } = await startCluster(t);
-  await admin.topic('t');
-  Object.assign(state, { knownBy: [], metadataRequests: 0 });
+test('concurrent lookups find a listed topic although the other brokers do not know it yet', async (t) => {
+  const cluster = await startCluster(t);
+  await listOn(1, cluster);
+  cluster.state.knownBy = [1];
+  const lookUp = async (turnsLater: number): Promise<void> => {
+    for (let turn = 0; turn < turnsLater; turn++) await setImmediate();
+    for (let count = 0; count < 20; count++) assert.notEqual(await cluster.admin.findTopic('t'), null);
+  };
+  await Promise.all([0, 1, 2, 5].map(lookUp));
+});
+
+test('a topic that another client deleted is unknown after one more request', async (t) => {
+  const cluster = await startCluster(t);
+  const { state, admin } = cluster;
+  await listOn(0, cluster);
+  // The third broker still knows the topic, and is not asked.
+  Object.assign(state, { knownBy: [2], metadataRequests: 0 });
+  assert.equal(await admin.findTopic('t'), null);
+  assert.equal(state.metadataRequests, 2);
+  state.knownBy = [];
   assert.equal(await admin.findTopic('t'), null);
   assert.equal(state.metadataRequests, 3);
-  assert.equal(await admin.findTopic('t'), null);
-  assert.equal(state.metadataRequests, 4);
+});
+
+test('a deleted topic is unknown although the broker that reported it has stopped', async (t) => {
+  const cluster = await startCluster(t);
+  await listOn(0, cluster);
+  cluster.state.knownBy = [];
+  await cluster.stop(0);
+  assert.equal(await cluster.admin.findTopic('t'), null);
 });
 
 test('a topic that this client deleted is unknown after one request', async (t) => {

@@ -1,7 +1,6 @@
 import type { DirectoryId, PartitionRow } from '../base/brands.ts';
 import { transportLimits } from '../base/io-limits.ts';
 import { arenaLimitsOfShards, assertLimits, limits, ringLimitsFor } from '../base/limits.ts';
-import { openPartitionBudget } from '../base/partition-limits.ts';
 import type { TlsMaterial } from '../base/tls.ts';
 import { availableMemory } from '../io/available-memory.ts';
 import { systemClock } from '../io/clock.ts';
@@ -224,7 +223,7 @@ export class ShardThreads {
         knownClients: failures.knownClients,
         schemaIds: failures.schemaIds,
         connectionCeiling: connectionCeiling(openFileLimit()),
-        openPartitionBudget: openPartitionBudget(availableMemory(), shards),
+        memoryBytes: availableMemory(),
         pulses: failures.pulses,
         properties,
         cluster: { clusterId: clusterId(), brokers: [], features: [], featuresEpoch: -1 },

@@ -54,8 +54,8 @@ export interface ShardStart {
   readonly schemaIds: SharedArrayBuffer;
   /** The number of connections for which the process has file descriptors. */
   readonly connectionCeiling: number;
-  /** With more open partitions than this, the shard closes idle logs sooner. */
-  readonly openPartitionBudget: number;
+  /** The memory that the process may use. */
+  readonly memoryBytes: number;
   readonly pulses: SharedArrayBuffer;
   readonly properties: ReadonlyMap<string, string>;
   readonly cluster: ClusterView;

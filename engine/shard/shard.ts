@@ -136,7 +136,7 @@ export class Shard {
       loggerOf(logger, 'org.apache.kafka.storage.internals.log'),
       this.metadata.placement.homeShards,
       this.slices,
-      start.openPartitionBudget,
+      start.memoryBytes,
     );
     this.tier = this.createTier();
     this.cleaner = this.createCleaner();

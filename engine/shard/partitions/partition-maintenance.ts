@@ -2,7 +2,7 @@ import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { Logger } from '../../base/logger.ts';
-import { maintenanceLimits } from '../../base/partition-limits.ts';
+import { maintenanceLimits, openPartitionBudget } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -26,7 +26,7 @@ export class PartitionMaintenance {
   private readonly logger: Logger;
   private readonly shards: number;
   private readonly slices: Slices;
-  private readonly openPartitionBudget: number;
+  private readonly memoryBytes: number;
   private nextRetentionMs: number;
   private nextExpiryMs: number;
   private nextFlushCheckMs = 0;
@@ -52,9 +52,9 @@ export class PartitionMaintenance {
     logger: Logger,
     shards: number,
     slices: Slices,
-    openPartitionBudget: number,
+    memoryBytes: number,
   ) {
-    this.openPartitionBudget = openPartitionBudget;
+    this.memoryBytes = memoryBytes;
     this.slices = slices;
     this.replicas = replicas;
     this.config = config;
@@ -76,7 +76,8 @@ export class PartitionMaintenance {
   private updateIdleClock(now: number): void {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
-    const isCrowded = replicas.liveCount > this.openPartitionBudget;
+    const budget = openPartitionBudget(this.memoryBytes, replicas.metadata.placement.shardsInUse);
+    const isCrowded = replicas.liveCount > budget;
     replicas.nowMs = now;
     replicas.idleMs = isCrowded ? Math.min(idleMs, maintenanceLimits.crowdedIdleMs) : idleMs;
   }
@@ -141,7 +142,7 @@ export class PartitionMaintenance {
   /**
    * Keeps a log with producers open for a while. After a disconnect, a producer retries up to five unacknowledged
    * batches. A snapshot holds only its last one, and the others can be recovered only from the tail of the last
-   * segment.
+   * segment. Recovery visits every log, used or not, so only the minimum budget of open partitions applies.
    */
   private keepForRetries(partition: Partition): void {
     const isCrowded = this.replicas.liveCount > maintenanceLimits.minOpenPartitions;
@@ -173,7 +174,7 @@ export class PartitionMaintenance {
       const wallMs = this.clock.wallMs();
       const gauges = { delayedRecords: 0, retryDeadLetters: 0 };
       const period = Math.min(
-        Math.ceil(this.replicas.liveCount / maintenanceLimits.routineChecksPerTick),
+        Math.max(1, Math.ceil(this.replicas.liveCount / maintenanceLimits.routineChecksPerTick)),
         maintenanceLimits.routineTicks,
       );
       const checksAll = this.flushCheckCount++ % period === 0;

@@ -46,7 +46,7 @@ export function sharedByShards(shards: number) {
     knownClients: LostClients.allocate(),
     schemaIds: SchemaIds.allocate(),
     connectionCeiling: 100_000,
-    openPartitionBudget: 4096,
+    memoryBytes: 2 ** 30,
     pulses: Pulse.allocate(shards),
   };
 }

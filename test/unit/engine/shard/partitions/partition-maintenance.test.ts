@@ -40,7 +40,7 @@ async function crowdedShard() {
   };
   for (let index = 0; index < partitions; index++) open('plain', index);
   await tick();
-  return { shard, tick, flushedAfterTick };
+  return { shard, tick, open, flushedAfterTick };
 }
 
 test('a tick between routine checks visits no partition without timed work', async (t) => {
@@ -60,4 +60,15 @@ test('flush.ms applies at the next tick after a config change', async () => {
   assert.equal(await flushedAfterTick('plain'), 0);
   shard.apply(shardDelta({ brokerConfigs: { cluster: [['log.flush.interval.ms', '100']], broker: [] } }));
   assert.ok((await flushedAfterTick('plain')) > 0);
+});
+
+test('closed partitions with timed work are forgotten even if no partition remains open', async (t) => {
+  const { shard, tick, open } = await crowdedShard();
+  const timed = open('timed', 0);
+  await tick();
+  for (const partition of [...shard.replicas.live()]) assert.ok(shard.replicas.dropIdle(partition, () => {}));
+  await tick();
+  const peek = t.mock.method(shard.replicas, 'peek');
+  await tick();
+  assert.ok(peek.mock.calls.every((call) => call.arguments[0] !== timed.identity.row));
 });

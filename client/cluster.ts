@@ -67,11 +67,11 @@ export class KnownCluster implements AsyncDisposable {
   private readonly abort = new AbortController();
   private readonly nodes = new Map<number, Address>();
   private readonly topics = new Map<string, CachedTopic>();
-  /** For each topic, the broker that last reported it. An entry remains until that broker denies the topic. */
-  private readonly reporters = new Map<string, KnownBroker>();
+  /** For each topic, the address of the broker that last reported it. */
+  private readonly reporters = new Map<string, string>();
   private readonly coordinators = new Map<string, number>();
   private controllerId = -1;
-  private readonly lookUps = new Map<boolean | KnownBroker, LookUp>();
+  private readonly lookUps = new Map<boolean | string, LookUp>();
   private canonicalBootstrap: readonly Address[] | undefined;
   private turn = 0;
 
@@ -180,7 +180,7 @@ export class KnownCluster implements AsyncDisposable {
     const response = await broker.call(apiKey.Metadata, { topics, allowAutoTopicCreation: creates });
     throwIfError(response.errorCode, 'Metadata');
     this.updateBrokers(response);
-    for (const topic of response.topics) this.updateTopic(topic, broker);
+    for (const topic of response.topics) this.updateTopic(topic, broker.connection.peer);
     return response;
   }
 
@@ -190,24 +190,28 @@ export class KnownCluster implements AsyncDisposable {
       cached !== undefined && monotonicMs() - cached.readAtMs < this.settings.metadataMaxAgeMs;
     const cached = this.topics.get(name);
     if (isFresh(cached)) return cached.topic;
-    const code = (await this.batchLookup(name, creates)).get(name) ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) await this.confirmUnknown(name);
+    let code = (await this.batchLookup(name, creates)).get(name);
+    if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) code = (await this.askReporter(name)) ?? code;
     const read = this.topics.get(name);
     if (isFresh(read)) return read.topic;
-    throw new KafkaError(code, `topic ${name}`);
+    throw new KafkaError(code ?? errorCode.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`);
   }
 
-  /** A broker may not have learned of a new topic yet, so the broker that has reported the topic is asked again. */
-  private async confirmUnknown(name: string): Promise<void> {
+  /**
+   * A broker may not have learned of a new topic yet, so the broker that has reported the topic is asked again. Returns
+   * its error code, or undefined if it is fenced or unreachable.
+   */
+  private async askReporter(name: string): Promise<number | undefined> {
     const reporter = this.reporters.get(name);
-    if (reporter === undefined) return;
+    if (reporter === undefined) return undefined;
+    const address = [...this.nodes.values()].find((each) => addressText(each) === reporter);
     try {
-      await this.batchLookup(name, false, reporter);
+      if (address !== undefined) return (await this.batchLookup(name, false, address)).get(name);
     } catch (error) {
-      if (!(error instanceof NoResponse)) throw error;
-      // The other broker's response stands if the reporter is gone.
-      this.reporters.delete(name);
+      if (!(error instanceof NoResponse && error.isDisconnected)) throw error;
     }
+    this.reporters.delete(name);
+    return undefined;
   }
 
   /** A topic's cached metadata, however stale, or null. */
@@ -259,14 +263,15 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /** Batches concurrent topic lookups into one request, to any broker unless one is given. */
-  private batchLookup(name: string, creates: boolean, broker?: KnownBroker): Promise<ReadonlyMap<string, number>> {
-    const key = broker ?? creates;
+  private batchLookup(name: string, creates: boolean, address?: Address): Promise<ReadonlyMap<string, number>> {
+    const key = address === undefined ? creates : addressText(address);
     let lookUp = this.lookUps.get(key);
     if (lookUp === undefined) {
       const names = new Set<string>();
       const errors = Promise.resolve().then(async () => {
         this.lookUps.delete(key);
-        const { topics } = await this.readMetadataFrom(broker ?? (await this.anyNode()), [...names], creates);
+        const broker = await (address === undefined ? this.anyNode() : this.connections.to(address));
+        const { topics } = await this.readMetadataFrom(broker, [...names], creates);
         return new Map(topics.map((topic) => [topic.name ?? '', topic.errorCode]));
       });
       lookUp = { names, errors };
@@ -296,15 +301,15 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /** A lagging broker may report a stale leader, so the higher leader epoch wins. */
-  private updateTopic(reported: MetadataResponseTopic, broker: KnownBroker): void {
+  private updateTopic(reported: MetadataResponseTopic, reporter: string): void {
     const { errorCode: code, name, topicId, isInternal, partitions } = reported;
     if (name === null) return;
     if (code !== errorCode.NONE) {
       this.topics.delete(name);
-      if (this.reporters.get(name) === broker) this.reporters.delete(name);
+      if (this.reporters.get(name) === reporter) this.reporters.delete(name);
       return;
     }
-    this.reporters.set(name, broker);
+    this.reporters.set(name, reporter);
     const before = this.topics.get(name)?.topic;
     // Without ids, a lower epoch may also belong to a new topic of the same name.
     const isSameTopic = before?.id === topicId && topicId !== zeroUuid;

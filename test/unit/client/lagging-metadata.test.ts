@@ -15,7 +15,7 @@ const unknown = { name: 't', errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION };
 
 /** Starts three brokers, which all know the topic until the test changes `state.knownBy`. */
 async function startCluster(t: TestContext) {
-  const state = { knownBy: nodeIds, metadataRequests: 0, lastBroker: -1 };
+  const state = { knownBy: nodeIds, metadataRequests: 0, lastBroker: -1, fenced: -1 };
   const brokers: ScriptedBroker[] = [];
   for (const id of nodeIds) {
     const broker = await ScriptedBroker.listen(({ key }) => {
@@ -24,7 +24,9 @@ async function startCluster(t: TestContext) {
       state.metadataRequests++;
       state.lastBroker = id;
       return {
-        brokers: brokers.map(({ port }, nodeId) => ({ nodeId, host: '127.0.0.1', port })),
+        brokers: brokers
+          .map(({ port }, nodeId) => ({ nodeId, host: '127.0.0.1', port }))
+          .filter(({ nodeId }) => nodeId !== state.fenced),
         controllerId: 0,
         topics: [state.knownBy.includes(id) ? present : unknown],
       };
@@ -87,6 +89,13 @@ test('a deleted topic is unknown although the broker that reported it has stoppe
   cluster.state.knownBy = [];
   await cluster.stop(0);
   assert.equal(await cluster.admin.findTopic('t'), null);
+});
+
+test('a fenced broker cannot revive a deleted topic', async (t) => {
+  const cluster = await startCluster(t);
+  await listOn(0, cluster);
+  Object.assign(cluster.state, { knownBy: [0], fenced: 0 });
+  for (let count = 0; count < 4; count++) assert.equal(await cluster.admin.findTopic('t'), null);
 });
 
 test('a topic that this client deleted is unknown after one request', async (t) => {

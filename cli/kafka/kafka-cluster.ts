@@ -14,7 +14,7 @@ import { describeCluster } from '../kit/describe-cluster.ts';
 import { linePrinter } from '../kit/print-line.ts';
 import { withClient } from '../kit/with-client.ts';
 
-const connecting: readonly Argument[] = [
+const connectionArguments: readonly Argument[] = [
   { ...bootstrapServer, short: 'b' },
   {
     name: 'bootstrap-controller',
@@ -28,7 +28,7 @@ const connecting: readonly Argument[] = [
 
 function subcommand(summary: string, ...more: readonly Argument[]): Subcommand {
   const exclusive = [{ names: ['bootstrap-server', 'bootstrap-controller'], required: true }] as const;
-  return { summary, arguments: [...connecting, ...more], exclusive };
+  return { summary, arguments: [...connectionArguments, ...more], exclusive };
 }
 
 const id: Argument = { name: 'id', short: 'i', value: 'id', required: true, help: 'The node ID.' };

@@ -46,9 +46,9 @@ export const coordinatorTopics = {
 };
 
 /**
- * Configurations of small clusters that predate share groups lower only the replication factor of `__consumer_offsets`.
- * Unless configured otherwise, the share state topic needs no more replicas than that, and then tolerates the loss of
- * one.
+ * Small clusters configured before share groups existed lower only `offsets.topic.replication.factor`. That value
+ * therefore caps the share state topic's default replication factor, and its default min ISR tolerates the loss of one
+ * replica.
  */
 function shareTopic({ values, fixed }: EffectiveBrokerConfig): CoordinatorTopic {
   const orAtMost = (key: string, max: number): number =>
@@ -76,7 +76,7 @@ function configsOf(configs: Record<string, string | number>): InternalTopic['con
 }
 
 /** `client`: the address of the client that needed the topic. */
-export function warnOfNoTopic(
+export function warnTopicCreationFailed(
   logger: Logger,
   { keys, subject, name, replicationFactor }: CoordinatorTopic,
   code: number,

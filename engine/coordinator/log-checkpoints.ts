@@ -38,10 +38,7 @@ type Line = number;
 
 export type CheckpointedOffsets = Readonly<Record<CheckpointName, ReadonlyMap<string, number>>>;
 
-/**
- * The checkpoint files of the directories. They are written from the shared runtime columns, and only when their
- * content changed.
- */
+/** Writes each log directory's checkpoint files from the offsets in shared memory, skipping unchanged files. */
 export class LogCheckpoints {
   private readonly directories: readonly NodeDirectory[];
   private readonly metadata: SharedMetadata;
@@ -90,11 +87,11 @@ export class LogCheckpoints {
    * be written to goes offline.
    */
   write(which: readonly CheckpointName[] = names, without: ReadonlySet<string> = new Set()): Promise<void> {
-    return this.inTurn(() => this.writeAll(which, without));
+    return this.runExclusive(() => this.writeAll(which, without));
   }
 
   /** Runs the task and defers checkpoint writes until it is done, because they could overwrite what it reads. */
-  inTurn(task: () => Promise<void>): Promise<void> {
+  runExclusive(task: () => Promise<void>): Promise<void> {
     this.queue = this.queue.then(task);
     return this.queue;
   }
@@ -134,7 +131,7 @@ export class LogCheckpoints {
     let [topicRow, topic] = [-1, ''];
     for (const line of lines) {
       // Since the rows were gathered, the log may have been deleted and the row given to another partition.
-      if (!this.isIn(index, line)) continue;
+      if (!this.isInDirectory(index, line)) continue;
       const row = line < 0 ? ~line : line;
       const offset = line < 0 ? this.futureOffsetOf(name, row) : this.offsetOf(name, row);
       // For these files, 0 means the same as no line. For a recovery point or a high watermark it does not.
@@ -149,8 +146,8 @@ export class LogCheckpoints {
   }
 
   /**
-   * A future log's offsets are never beyond those of the current log, and it begins at the same offset. It has lines of
-   * its own, as in Apache Kafka.
+   * A future log has its own checkpoint entries, as in Apache Kafka. It shares the current log's start offset, and its
+   * other offsets never exceed the current log's.
    */
   private futureOffsetOf(name: CheckpointName, row: PartitionRow): number {
     if (name === 'cleanedOffset') return 0;
@@ -181,13 +178,13 @@ export class LogCheckpoints {
     return lines;
   }
 
-  private isIn(directory: number, line: Line): boolean {
+  private isInDirectory(directory: number, line: Line): boolean {
     const { partitions, runtime } = this.metadata;
     if (line < 0) return partitions.isLive(~line) && runtime.futureDirectory(~line) === directory;
     return partitions.isLive(line) && runtime.logDirectory(line) === directory;
   }
 
-  /** Reads the checkpoint files of a directory, by the names of the logs' directories. Throws DiskError. */
+  /** Reads a log directory's checkpoint files. Offsets are keyed by partition directory name. Throws DiskError. */
   async read(directory: NodeDirectory): Promise<CheckpointedOffsets> {
     const [recoveryPoint, highWatermark, logStartOffset, cleanedOffset] = await Promise.all(
       names.map((name) => this.readOne(directory, name)),

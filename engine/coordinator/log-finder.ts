@@ -69,7 +69,7 @@ export class LogFinder {
    */
   async find(): Promise<void> {
     const { checkpoints } = this.options;
-    await checkpoints.inTurn(() => this.findAll());
+    await checkpoints.runExclusive(() => this.findAll());
     // Remove stale lines, so that a new topic with the same name does not inherit them.
     if (this.hasStaleLines) await checkpoints.write();
   }

@@ -6,7 +6,7 @@ import type { ClassicMember, MemberProtocol } from './classic-member.ts';
 import { respondToJoin } from './rebalance.ts';
 import type { GroupContext } from './types.ts';
 
-/** A JoinGroup request in the form that the rest of the machine uses. */
+/** A JoinGroup request, normalized for the group coordinator. */
 export interface JoinAttempt {
   readonly memberId: string;
   readonly instanceId: string | null;

@@ -39,7 +39,7 @@ export function* batchesOf(records: readonly GroupRecord[]): IterableIterator<re
   if (from < records.length) yield records.slice(from);
 }
 
-/** A tombstone is only a key: its texts, with at most three bytes for each UTF-16 unit, and some numbers. */
+/** An upper bound on a tombstone's size: three bytes per UTF-16 code unit of its key's strings, plus fixed fields. */
 function maxBytesOf(record: GroupRecord): number {
   const topicLength = record.kind === 'offset' ? record.topic.length : 0;
   return 3 * (record.groupId.length + topicLength) + 30;

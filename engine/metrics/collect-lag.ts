@@ -2,7 +2,7 @@ import type { Exposition } from './exposition.ts';
 import { aggregateLag, type GroupLag, type LagReport, type PartitionLag } from './lag.ts';
 import type { MetricsSource } from './metrics-source.ts';
 
-interface Line {
+interface LagSample {
   readonly labels: readonly (string | number)[];
   readonly isShare: boolean;
   readonly offset: number;
@@ -10,7 +10,7 @@ interface Line {
   readonly seconds: number | null;
 }
 
-type Lines = Readonly<Record<'groups' | 'topics' | 'partitions', readonly Line[]>>;
+type LagSamples = Readonly<Record<'groups' | 'topics' | 'partitions', readonly LagSample[]>>;
 
 /**
  * Writes consumer lag. The number of per-partition and per-topic samples is limited, keeping those with the highest
@@ -19,13 +19,13 @@ type Lines = Readonly<Record<'groups' | 'topics' | 'partitions', readonly Line[]
 export function collectLag(out: Exposition, source: MetricsSource, { groups, leftOut }: LagReport): void {
   const { maxPartitions, lagNames, clusterId } = source;
   const partitions = groups.flatMap((group) =>
-    group.partitions.map((each) => lineOf(group, [each], each.topic, each.partition)),
+    group.partitions.map((each) => sampleOf(group, [each], each.topic, each.partition)),
   );
   const topics = groups.flatMap((group) =>
-    [...Map.groupBy(group.partitions, ({ topic }) => topic)].map(([topic, own]) => lineOf(group, own, topic)),
+    [...Map.groupBy(group.partitions, ({ topic }) => topic)].map(([topic, own]) => sampleOf(group, own, topic)),
   );
-  const all: Lines = {
-    groups: groups.map((group) => lineOf(group, group.partitions)),
+  const all: LagSamples = {
+    groups: groups.map((group) => sampleOf(group, group.partitions)),
     topics: withLargestLag(topics, maxPartitions),
     partitions: withLargestLag(partitions, maxPartitions),
   };
@@ -43,7 +43,7 @@ export function collectLag(out: Exposition, source: MetricsSource, { groups, lef
   out.single('millrace_lag_samples_omitted', partitions.length - all.partitions.length);
 }
 
-function collectAsExporter(out: Exposition, { topics, partitions }: Lines, groups: readonly GroupLag[]): void {
+function collectAsExporter(out: Exposition, { topics, partitions }: LagSamples, groups: readonly GroupLag[]): void {
   write(out, 'kafka_consumergroup_lag', partitions, 'records');
   write(out, 'kafka_consumergroup_lag_sum', topics, 'records');
   write(out, 'kafka_consumergroup_current_offset', partitions, 'offset');
@@ -52,7 +52,7 @@ function collectAsExporter(out: Exposition, { topics, partitions }: Lines, group
   for (const { group, isShare, members } of groups) if (!isShare && members !== null) out.sample(members, group);
 }
 
-function collectAsBurrow(out: Exposition, { groups, partitions }: Lines, cluster: string): void {
+function collectAsBurrow(out: Exposition, { groups, partitions }: LagSamples, cluster: string): void {
   write(out, 'burrow_kafka_consumer_lag_total', groups, 'records', cluster);
   write(out, 'burrow_kafka_consumer_partition_lag', partitions, 'records', cluster);
   write(out, 'burrow_kafka_consumer_current_offset', partitions, 'offset', cluster);
@@ -61,24 +61,30 @@ function collectAsBurrow(out: Exposition, { groups, partitions }: Lines, cluster
 function write(
   out: Exposition,
   name: string,
-  lines: readonly Line[],
+  samples: readonly LagSample[],
   field: 'offset' | 'records' | 'seconds',
   ...first: readonly string[]
 ): void {
   out.begin(name);
-  for (const { labels, [field]: value } of lines) if (value !== null) out.sample(value, ...first, ...labels);
+  for (const { labels, [field]: value } of samples) if (value !== null) out.sample(value, ...first, ...labels);
 }
 
-function lineOf({ group, isShare }: GroupLag, partitions: readonly PartitionLag[], ...place: Line['labels']): Line {
+function sampleOf(
+  { group, isShare }: GroupLag,
+  partitions: readonly PartitionLag[],
+  ...place: LagSample['labels']
+): LagSample {
   const offset = partitions.reduce((sum, each) => sum + each.offset, 0);
   return { labels: [group, ...place], isShare, offset, ...aggregateLag(partitions) };
 }
 
-function withLargestLag(lines: readonly Line[], max: number): readonly Line[] {
-  return lines.length <= max ? lines : lines.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, max);
+function withLargestLag(samples: readonly LagSample[], max: number): readonly LagSample[] {
+  return samples.length <= max
+    ? samples
+    : samples.toSorted((a, b) => (b.records ?? 0) - (a.records ?? 0)).slice(0, max);
 }
 
-function filterByType({ groups, topics, partitions }: Lines, isShare: boolean): Lines {
-  const of = (lines: readonly Line[]): Line[] => lines.filter((line) => line.isShare === isShare);
+function filterByType({ groups, topics, partitions }: LagSamples, isShare: boolean): LagSamples {
+  const of = (samples: readonly LagSample[]): LagSample[] => samples.filter((sample) => sample.isShare === isShare);
   return { groups: of(groups), topics: of(topics), partitions: of(partitions) };
 }

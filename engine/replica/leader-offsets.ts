@@ -9,7 +9,7 @@ import { Reader } from '../protocol/reader.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FollowedEntry } from './fetcher-partitions.ts';
 
-const place = { needsEnd: -1n, needsStart: -2n, needsLocalStart: -4n, needsTierEnd: -6n } as const;
+const listOffsetsTimestamp = { needsEnd: -1n, needsStart: -2n, needsLocalStart: -4n, needsTierEnd: -6n } as const;
 const epochEndVersion = 4;
 
 export interface LeaderOffset {
@@ -33,7 +33,7 @@ export interface OffsetsRequest {
 export function leaderOffsetsRequest(
   nodeId: NodeId,
   entries: readonly FollowedEntry[],
-  what: keyof typeof place | 'needsEpoch',
+  what: keyof typeof listOffsetsTimestamp | 'needsEpoch',
 ): OffsetsRequest {
   const byTopic = [...Map.groupBy(entries, ({ followed }) => followed.topic)];
   const byName = new Map(entries.map((entry) => [`${entry.followed.topic}-${entry.followed.partition}`, entry]));
@@ -54,7 +54,7 @@ export function leaderOffsetsRequest(
   const topics = byTopic.map(([name, some]) => ({
     name,
     partitions: some.map(({ followed: { partition, leaderEpoch } }) => {
-      return { partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp: place[what] };
+      return { partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp: listOffsetsTimestamp[what] };
     }),
   }));
   encodeListOffsetsRequest(writer, { replicaId: nodeId, isolationLevel: 0, topics }, version);

@@ -1,7 +1,7 @@
 /**
- * A node's gateway connects to brokers for its callers, and names the caller's address in a tagged field of ApiVersions,
- * so that ACLs with a host apply to the caller. The field is signed with the incarnation id of the gateway's broker.
- * That id is random, changes with each start, and is only in the metadata log, which takes ClusterAction to read.
+ * The gateway forwards each caller's address to brokers in a tagged field of ApiVersions, so that host-based ACLs apply
+ * to the caller. The field is signed with the incarnation ID of the gateway's broker. That ID is random, changes at
+ * each start, and is stored only in the metadata log, which requires ClusterAction to read.
  */
 import type { Digests } from '../base/digests.ts';
 import { addressBytes, normalizeAddress } from '../base/host-address.ts';

@@ -1,10 +1,10 @@
-/** Decides whether a rule matches a request, and which of its parts. */
+/** Matches a fault rule against a request and its topics, partitions and groups. */
 import { configResourceType } from '../../engine/metadata/config/codes.ts';
 import { type ApiName, canMatchBy, type Fields, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { RuleFilter } from '../rule.ts';
 
 /** The name of the topic with this id; undefined if there is none. */
-export type TopicNames = (topicId: string) => string | undefined;
+export type TopicNameLookup = (topicId: string) => string | undefined;
 
 /** FindCoordinator: the key is a group id. */
 const groupKeyType = 0;
@@ -13,9 +13,9 @@ const groupKeyType = 0;
 export class Matcher {
   readonly rule: RuleFilter;
   readonly api: ApiName;
-  private readonly names: TopicNames;
+  private readonly names: TopicNameLookup;
 
-  constructor(rule: RuleFilter, api: ApiName, names: TopicNames) {
+  constructor(rule: RuleFilter, api: ApiName, names: TopicNameLookup) {
     this.rule = rule;
     this.api = api;
     this.names = names;

@@ -127,7 +127,7 @@ test('producers keep writing while the consumers drain a backlog', async () => {
   assert.doesNotMatch(drained.warnings.join(), /only caught up/);
 });
 
-test('a report names throttling, the payload, its compression ratio and the produce latency', async (t) => {
+test('the report includes throttling, the payload, its compression ratio and the produce latency', async (t) => {
   const [config, payload] = ['client.properties', 'payload'].map((name) => join(tempDirFor(t), name));
   writeFileSync(config, `${readFileSync(nodes.security!.clientFile)}client.id=limited\n`);
   writeFileSync(payload, 'x'.repeat(1000));
@@ -151,7 +151,7 @@ test('a report names throttling, the payload, its compression ratio and the prod
   }
 });
 
-test('the bench asks before it loads a cluster whose other topics are hidden from the user', async () => {
+test('the benchmark requires confirmation if ACLs may hide other topics', async () => {
   const { code, stderr } = await bench(`produce ${server} ${brief}`);
   assert.equal(code, 1);
   assert.match(stderr, /may have topics that ACLs hide.*Nothing was measured/s);

@@ -1,7 +1,7 @@
 import { listFiles, readSource } from '../source-files.ts';
 
 /** These folders are usually read together, so type names should be unique across them. */
-const neighbours = /^(?:bin|cli|client|embed|engine|faults|mirror|native-bindings|operations|workers)\/.*\.ts$/;
+const checkedPaths = /^(?:bin|cli|client|embed|engine|faults|mirror|native-bindings|operations|workers)\/.*\.ts$/;
 const exported = /^export (?:declare )?(?:abstract )?(?:class|interface|type) (\w+)/gm;
 
 export const reasonsFile = 'tools/tidy/shared-names.json';
@@ -27,6 +27,6 @@ export function sharedNames(
 }
 
 export function sharedNamesInTree(): string[] {
-  const paths = listFiles().filter((path) => neighbours.test(path) && !path.includes('/generated/'));
+  const paths = listFiles().filter((path) => checkedPaths.test(path) && !path.includes('/generated/'));
   return sharedNames(paths, JSON.parse(readSource(reasonsFile)) as Record<string, string>);
 }

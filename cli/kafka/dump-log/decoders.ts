@@ -74,7 +74,7 @@ function coordinatorDecoder(
 }
 
 /** Value types with custom formatting for some fields. */
-const special: Readonly<Record<string, ((version: number, message: object) => string) | undefined>> = {
+const customFormatters: Readonly<Record<string, ((version: number, message: object) => string) | undefined>> = {
   GroupMetadataValue: groupMetadataJson,
   TransactionLogValue: transactionJson,
 };
@@ -82,7 +82,7 @@ const special: Readonly<Record<string, ((version: number, message: object) => st
 function valueText({ name, shape, codec }: RecordCodec, reader: Reader): string {
   const version = readCoordinatorPrefix(reader);
   const message = codec.decode(reader, version);
-  const json = (special[name] ?? ((...each) => messageJson(shape, ...each)))(version, message);
+  const json = (customFormatters[name] ?? ((...each) => messageJson(shape, ...each)))(version, message);
   return `{"version":"${version}","data":${json}}`;
 }
 

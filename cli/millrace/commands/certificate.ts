@@ -50,12 +50,12 @@ function issue(directory: string, name: string, hosts: readonly string[]): Files
   const keyStore = resolve(directory, `${name.replaceAll(':', '_')}.pem`);
   if (existsSync(keyStore)) throw new CommandError(`${keyStore} already exists`);
   mkdirSync(directory, { recursive: true });
-  const { key, certificate } = makeCertificate(authorityIn(directory), name, hosts);
+  const { key, certificate } = makeCertificate(loadOrCreateCa(directory), name, hosts);
   writeFileSync(keyStore, `${key}${certificate}`, { mode: readableByOwner });
   return { keyStore, trustStore: resolve(directory, `${authority}.pem`) };
 }
 
-function authorityIn(directory: string): Credentials {
+function loadOrCreateCa(directory: string): Credentials {
   const [certificatePath, keyPath] = [join(directory, `${authority}.pem`), join(directory, `${authority}.key`)];
   if (existsSync(keyPath)) {
     return { key: readFileSync(keyPath, 'utf8'), certificate: readFileSync(certificatePath, 'utf8') };

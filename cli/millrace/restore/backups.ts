@@ -6,11 +6,11 @@ import type { Backups } from './choose.ts';
 import { historyOf } from './history.ts';
 import { BackedUpPartition } from './source.ts';
 
-export interface ReadBackups extends Backups {
+export interface CachedBackups extends Backups {
   groups(manifest: Manifest): Promise<GroupsPart>;
 }
 
-export function backupsOf(place: BackupDestination, ids: readonly string[]): ReadBackups {
+export function backupsOf(place: BackupDestination, ids: readonly string[]): CachedBackups {
   const manifests = new Map<string, Promise<Manifest>>();
   const groups = new Map<string, Promise<GroupsPart>>();
   return {
@@ -30,7 +30,7 @@ export function backupsOf(place: BackupDestination, ids: readonly string[]): Rea
       }
       return false;
     },
-    async lacksBeginning({ entry }) {
+    async isMissingEarliestRecords({ entry }) {
       return (await place.partitions(entry)).some(
         ({ startOffset, segments }) => startOffset > 0 || segments[0]?.hasGaps,
       );

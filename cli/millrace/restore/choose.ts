@@ -30,7 +30,7 @@ export interface Backups {
   /** Whether the topic had any records at that time. */
   hadRecords(topic: BackedUpTopic, timeMs: number): Promise<boolean>;
   /** Whether the topic's first records were deleted or compacted, so that its age is unknown. */
-  lacksBeginning(topic: BackedUpTopic): Promise<boolean>;
+  isMissingEarliestRecords(topic: BackedUpTopic): Promise<boolean>;
 }
 
 /** A null `wanted` selects all topics, and a null `atMs` the latest state. Throws CommandError. */
@@ -52,7 +52,7 @@ export async function choose(backups: Backups, wanted: readonly string[] | null,
     // Without an earlier backup, an empty topic may well have existed.
     else if (names !== null || earlier.whole === null) topics.push({ ...after, before: null });
     else if (earlier.whole.takenAtMs === atMs) continue;
-    else if ((await backups.hadRecords(after, atMs!)) || (await backups.lacksBeginning(after))) {
+    else if ((await backups.hadRecords(after, atMs!)) || (await backups.isMissingEarliestRecords(after))) {
       topics.push({ ...after, before: null });
     } else {
       const text = `it is left out, because it is newer than backup ${earlier.whole.id} and had no records at that time`;

@@ -5,7 +5,7 @@ import type { Coordinator, FindCoordinatorResponse } from '../../protocol/genera
 import { partitionOfGroup } from '../../protocol/group-partition.ts';
 import { parseShareKey, shareKeyText, shareStateTopic } from '../../protocol/share-state.ts';
 import type { Init } from '../../protocol/types.ts';
-import { coordinatorTopics, warnOfNoTopic } from '../coordinator-topics.ts';
+import { coordinatorTopics, warnTopicCreationFailed } from '../coordinator-topics.ts';
 import { endpointOf } from '../endpoint-of.ts';
 import { offsetsTopic } from '../group-requests.ts';
 import type { HandlerOf } from '../handler.ts';
@@ -35,7 +35,7 @@ export const handleFindCoordinator: HandlerOf<'FindCoordinator'> = (request, con
   }
   const topic = topicOfType[type]!(services.config());
   services.createInternalTopic(topic, context, (code) => {
-    if (code !== 0) warnOfNoTopic(services.logger, topic, code, services.cluster(), context.identity.host);
+    if (code !== 0) warnTopicCreationFailed(services.logger, topic, code, services.cluster(), context.identity.host);
     try {
       reply();
     } catch (error) {

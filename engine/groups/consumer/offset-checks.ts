@@ -5,9 +5,9 @@ import type { ConsumerMember } from './member.ts';
 import type { ServedGroup } from './served-group.ts';
 
 /** The first OffsetCommit version that supports member epochs and STALE_MEMBER_EPOCH. */
-export const memberEpochSince = 9;
+export const minMemberEpochVersion = 9;
 /** Transactional commits get STALE_MEMBER_EPOCH only from the first version with topic IDs. */
-export const memberEpochSinceInTransactions = 10;
+export const minTxnMemberEpochVersion = 10;
 
 interface Commit {
   readonly request: OffsetCommitRequest;
@@ -23,9 +23,9 @@ export function consumerCommitError({ group }: ServedGroup, { request, version, 
   const member = group.members.get(memberId);
   if (member === undefined) return errorCode.UNKNOWN_MEMBER_ID;
   const isClassic = member.classic !== null;
-  if (!isClassic && producer === undefined && version < memberEpochSince) return errorCode.UNSUPPORTED_VERSION;
+  if (!isClassic && producer === undefined && version < minMemberEpochVersion) return errorCode.UNSUPPORTED_VERSION;
   if (epoch === member.epoch || ownedAllAtEpoch(member, request)) return 0;
-  const isKnown = !isClassic && (producer === undefined || version >= memberEpochSinceInTransactions);
+  const isKnown = !isClassic && (producer === undefined || version >= minTxnMemberEpochVersion);
   return isKnown ? errorCode.STALE_MEMBER_EPOCH : errorCode.ILLEGAL_GENERATION;
 }
 

@@ -16,7 +16,7 @@ export type TimerName =
   | 'revocation'
   /** A member of the classic protocol did not join again. */
   | 'join'
-  /** A member of the classic protocol did not ask for its assignment. */
+  /** A classic protocol member did not send SyncGroup. */
   | 'sync';
 
 /** A consumer group with its transient state. */
@@ -24,9 +24,9 @@ export class ServedGroup extends BatchedGroup {
   readonly type = 'consumer';
   readonly group: ConsumerGroup;
   override readonly givesWayToClassic = true;
-  /** The client that was served last. Regular expressions match only topics that it may see. */
+  /** The most recent caller. Regex subscriptions match only topics that it is authorized to describe. */
   caller: GroupCaller | null = null;
-  /** The topics of its regular expressions are being looked up. */
+  /** Whether the group's regex subscriptions are being resolved. */
   isResolving = false;
   override assigning: AssignmentJob | null = null;
 

@@ -2,7 +2,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { OffsetFetchRequestGroup } from '../../protocol/generated/offset-fetch-request.js';
 import { BatchedGroup, type OffsetCommitCall } from '../batched-group.ts';
 import type { GroupUsage } from '../classic-group.ts';
-import { memberEpochSince, memberEpochSinceInTransactions } from '../consumer/offset-checks.ts';
+import { minMemberEpochVersion, minTxnMemberEpochVersion } from '../consumer/offset-checks.ts';
 import type { GroupContext } from '../types.ts';
 import type { StreamsPart, StreamsRecord, ValueOf } from './records.ts';
 import { awaitRevocation, renewSession } from './sessions.ts';
@@ -70,14 +70,14 @@ export class ServedStreamsGroup extends BatchedGroup {
     if (epoch < 0 && (members.size === 0 || namesNoMember)) return 0;
     const member = members.get(memberId);
     if (member === undefined) return errorCode.UNKNOWN_MEMBER_ID;
-    if (producer === undefined && version < memberEpochSince) return errorCode.UNSUPPORTED_VERSION;
+    if (producer === undefined && version < minMemberEpochVersion) return errorCode.UNSUPPORTED_VERSION;
     // A member that has not heard of its new epoch yet may still commit for the tasks that it had in the old one.
     const had = (topic: string, partition: number): boolean =>
       readers.has(topic) && (member.since.get(taskOf(readers.get(topic)!, partition)) ?? epoch + 1) <= epoch;
     const hadAll = (): boolean =>
       topics.every(({ name, partitions }) => partitions.every(({ partitionIndex }) => had(name, partitionIndex)));
     if (epoch === member.epoch || (epoch < member.epoch && hadAll())) return 0;
-    const isKnown = producer === undefined || version >= memberEpochSinceInTransactions;
+    const isKnown = producer === undefined || version >= minTxnMemberEpochVersion;
     return isKnown ? errorCode.STALE_MEMBER_EPOCH : errorCode.ILLEGAL_GENERATION;
   }
 

@@ -10,7 +10,7 @@ export interface ConfiguredHttpListener {
 
 const metricsKey = 'millrace.metrics.listener';
 const gatewayKey = 'millrace.http.listeners';
-const form = /^(https?):\/\/(?:\[([0-9a-fA-F:.]+)\]|([0-9a-zA-Z\-._]*)):([0-9]{1,5})\/?$/;
+const listenerPattern = /^(https?):\/\/(?:\[([0-9a-fA-F:.]+)\]|([0-9a-zA-Z\-._]*)):([0-9]{1,5})\/?$/;
 
 /** Reads http://host:port; empty is null. Throws ConfigError. */
 export function parseMetricsListener(
@@ -23,7 +23,7 @@ export function parseMetricsListener(
 /**
  * Parses a list of http://host:port and https://host:port addresses. Throws ConfigError.
  *
- * @param isOpen whether other machines may use the gateway, in which case they can reach its default address.
+ * @param isOpen whether remote clients may use the gateway. If so, the default listener binds to all interfaces.
  */
 export function parseGatewayListeners(
   texts: readonly string[],
@@ -38,7 +38,7 @@ export function parseGatewayListeners(
 }
 
 function parse(key: string, text: string, schemes: readonly string[]): Omit<ConfiguredHttpListener, 'isDefault'> {
-  const [, scheme = '', address, name = '', port] = form.exec(text) ?? [];
+  const [, scheme = '', address, name = '', port] = listenerPattern.exec(text) ?? [];
   if (!schemes.includes(scheme) || Number(port) > 65_535) {
     const forms = schemes.map((each) => `${each}://host:port`).join(', ');
     throw new ConfigError(invalidValue(key, text, `Must be ${forms} or empty`));

@@ -19,7 +19,7 @@ interface Summary {
   readonly isImbalanced: boolean;
 }
 
-/** The committed partitions of one topic: three words and a reference each. */
+/** A topic's committed partition states, each stored as three int32 values and a reference to its shape. */
 export class PartitionBlock {
   /** The snapshot generation in which the block may be modified in place. */
   readonly generation: number;

@@ -165,7 +165,7 @@ export class RaftNetwork {
   #decode(to: NodeId, peer: Peer, request: RaftRequest, response: Uint8Array, version: number) {
     try {
       const decoded = decodeRaftResponse(request, response, version, this.#options.wire.checksum);
-      if (decoded === null) this.#warnOnce(to, peer, `it refuses the request ${request.kind}`);
+      if (decoded === null) this.#warnOnce(to, peer, `it rejected the ${request.kind} request`);
       return decoded;
     } catch (error) {
       if (!(error instanceof ProtocolError || error instanceof MetadataCorruptError)) throw error;
@@ -178,7 +178,7 @@ export class RaftNetwork {
     if (peer.lastWarning === lastWarning) return;
     peer.lastWarning = lastWarning;
     const { host, port } = peer.address;
-    this.#options.logger.warn({ node: to, host, port, complaint: lastWarning }, 'a controller cannot be used');
+    this.#options.logger.warn({ node: to, host, port, complaint: lastWarning }, 'a request to a controller failed');
   }
 }
 

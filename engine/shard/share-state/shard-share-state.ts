@@ -1,5 +1,5 @@
 import type { CompressionCodec } from '../../base/codec.ts';
-import { coordinatorTopics, warnOfNoTopic } from '../../broker/coordinator-topics.ts';
+import { coordinatorTopics, warnTopicCreationFailed } from '../../broker/coordinator-topics.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { type StateResult, type StateStep, shareStateTopic } from '../../protocol/share-state.ts';
@@ -118,7 +118,7 @@ export class ShardShareState {
     const topic = coordinatorTopics.share(config.effective);
     createInternalTopic(topic, forwarder())
       .then((code) => {
-        if (code !== 0) warnOfNoTopic(logger, topic, code, cluster());
+        if (code !== 0) warnTopicCreationFailed(logger, topic, code, cluster());
       })
       .catch((error: unknown) => logger.error({ err: error }, `the topic ${topic.name} could not be created`))
       .finally(() => {

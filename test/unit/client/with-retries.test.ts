@@ -24,7 +24,7 @@ test('retriable errors are retried', async () => {
   assert.equal(await failing(errors), true);
 });
 
-test('other errors, fatal codes, the timeout and the signal end the retries', async () => {
+test('retries stop on a non-retriable error, a fatal code, a timeout or an abort', async () => {
   const corrupt = errorCode.CORRUPT_MESSAGE;
   await assert.rejects(failing([kafkaError(errorCode.TOPIC_AUTHORIZATION_FAILED)]), /AUTHORIZATION/);
   await assert.rejects(failing([new NoResponse('closed', 'closed')]), NoResponse);

@@ -181,7 +181,7 @@ test('an ApiVersions request that is too new still gets a response, whatever its
   assert.equal(kept.started.length, 0);
 });
 
-test('truncated headers are malformed, at every byte', () => {
+test('a header truncated at any byte is rejected as malformed', () => {
   const whole = frame(3, 9, new Uint8Array(0), 2);
   for (let length = 0; length < whole.length; length++) {
     const { connection, logger } = setUp(recordingHandler(metadata, false).handler);

@@ -85,7 +85,7 @@ test('truncation keeps epochs and producer state unless it goes below the local 
   assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 2, 2], [], false]);
 });
 
-test('the log start offset can advance within the tier, and jumps to the local start if tiering ends', async () => {
+test('the log start offset can advance within the remote log, and moves to the local log when tiering ends', async () => {
   const log = await begunLog();
   log.deleteRecordsBefore(50);
   assert.deepEqual([offsetsOf(log), log.epochs], [[50, 100, 100], [{ epoch: 3, startOffset: 50 }]]);

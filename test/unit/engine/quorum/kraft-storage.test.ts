@@ -227,7 +227,7 @@ test('meta.properties is read as Java reads properties', () => {
   }
 });
 
-test('quorum-state of both versions is read, and broken ones are refused', () => {
+test('quorum-state versions 0 and 1 are read, and malformed files are rejected', () => {
   const state = { epoch: 7, leaderId: -1, voted: { id: 2, directoryId: testVoter().directoryId } };
   assert.deepEqual(decodeQuorumState(encodeQuorumState(state, 1, [])), state);
   const old = decodeQuorumState(encodeQuorumState(state, 0, [testVoter()]));

@@ -81,7 +81,7 @@ test("the ledger's counts of lost and duplicated records match a full list of ba
   );
 });
 
-test('records become due during a stall, and unsent records count with their waiting time', () => {
+test('the send schedule continues during a stall, and latency includes the wait of unsent records', () => {
   const schedule = new Schedule(1000, 2000, 10);
   assert.deepEqual([schedule.dueCount(999), schedule.dueCount(1000), schedule.dueCount(1055)], [0, 1, 6]);
   assert.equal(schedule.take(4, 1055), 1000);
@@ -167,7 +167,7 @@ test('the search finds the highest passing rate to within 8%, and lowers a rate 
   assert.ok(confirmed <= 4e5 && confirmed > 3e5);
 });
 
-test('the partition steps end at the target count, and each earlier step adds whole topics', () => {
+test('the partition ramp-up ends at the target count, and each earlier step adds whole topics', () => {
   fc.assert(
     fc.property(fc.oneof(integers(1, 50), integers(1, 1e7)), integers(1, 100), (count, steps) => {
       const { perTopic, counts } = stepsTo(count, steps);
@@ -177,7 +177,7 @@ test('the partition steps end at the target count, and each earlier step adds wh
   );
 });
 
-test('the search finds a limit above or below its first rate', async () => {
+test('the rate search converges whether it starts above or below the maximum rate', async () => {
   await fc.assert(
     fc.asyncProperty(integers(100, 9_999_999), async (limit) => {
       const found = (await highestPassingFrom(3000, async (rate) => rate <= limit))!;
@@ -186,7 +186,7 @@ test('the search finds a limit above or below its first rate', async () => {
   );
 });
 
-test('the ledger counts records that a later batch of the same producer and partition has overtaken', () => {
+test('the ledger counts out-of-order records per producer and partition', () => {
   const sent = Array.from({ length: 12 }, (_, number) => ({ number, producer: number % 2, partition: number % 3 }));
   fc.assert(
     fc.property(fc.shuffledSubarray(sent), (read) => {
@@ -233,7 +233,7 @@ test('each partition and client is assigned to exactly one thread', () => {
   );
 });
 
-test('a fetch session names only the partitions that advanced, unless the broker has declined it', () => {
+test('fetches are incremental unless the broker declines to create a session', () => {
   const positions = partitionsOf(1, 3).map((partition, slot) => ({ slot, partition, offset: 0, highWatermark: 0 }));
   const session = new LoadFetchSession(1, [...positions], true);
   const after = (id: number, advanced: typeof positions) => {

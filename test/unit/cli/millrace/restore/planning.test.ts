@@ -69,7 +69,7 @@ async function chosen(
     ids: manifests.map(({ id }) => id),
     manifest: async (id: string) => manifests.find((each) => each.id === id)!,
     hadRecords: async ({ entry }: { entry: TopicEntry }, timeMs: number) => Number(entry.id) <= timeMs,
-    lacksBeginning: async () => false,
+    isMissingEarliestRecords: async () => false,
   };
   const { topics, whole, differences } = await choose(backups, names, atMs);
   const texts = topics.map(

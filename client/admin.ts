@@ -45,7 +45,7 @@ export class Admin {
     const request = { topics: [{ name }], timeoutMs: requestWaitMs };
     const { responses } = await this.client.call(apiKey.DeleteTopics, request, { controller: true });
     for (const each of responses) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
-    this.cluster.removeTopic(name);
+    this.cluster.onTopicDeleted(name);
   }
 
   /** The IDs of the live brokers, or of the controllers if the client bootstraps from controllers. */

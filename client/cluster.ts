@@ -225,9 +225,9 @@ export class KnownCluster implements AsyncDisposable {
     if (cached !== undefined) cached.readAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Removes a deleted topic from the cache. */
-  removeTopic(name: string): void {
-    this.topics.delete(name);
+  /** Like `forgetTopic`, but the next broker that does not know the topic is believed. */
+  onTopicDeleted(name: string): void {
+    this.forgetTopic(name);
     this.reporters.delete(name);
   }
 

@@ -12,10 +12,11 @@ const nodeIds = [0, 1, 2];
 const partitions = [{ partitionIndex: 0, leaderId: 0, replicaNodes: nodeIds, isrNodes: nodeIds }];
 const present = { name: 't', topicId: 'abcdefghijklmnopqrstuA', partitions };
 const unknown = { name: 't', errorCode: errorCode.UNKNOWN_TOPIC_OR_PARTITION };
+const denied = { name: 't', errorCode: errorCode.TOPIC_AUTHORIZATION_FAILED };
 
 /** Starts three brokers, which all know the topic until the test changes `state.knownBy`. */
 async function startCluster(t: TestContext) {
-  const state = { knownBy: nodeIds, metadataRequests: 0, lastBroker: -1, fenced: -1 };
+  const state = { knownBy: nodeIds, metadataRequests: 0, lastBroker: -1, fenced: -1, isDenied: false };
   const brokers: ScriptedBroker[] = [];
   for (const id of nodeIds) {
     const broker = await ScriptedBroker.listen(({ key }) => {
@@ -23,12 +24,13 @@ async function startCluster(t: TestContext) {
       if (key !== apiKey.Metadata) return null;
       state.metadataRequests++;
       state.lastBroker = id;
+      const known = state.knownBy.includes(id) ? present : unknown;
       return {
         brokers: brokers
           .map(({ port }, nodeId) => ({ nodeId, host: '127.0.0.1', port }))
           .filter(({ nodeId }) => nodeId !== state.fenced),
         controllerId: 0,
-        topics: [state.knownBy.includes(id) ? present : unknown],
+        topics: [state.isDenied ? denied : known],
       };
     });
     brokers.push(broker);
@@ -105,4 +107,12 @@ test('a topic that this client deleted is unknown after one request', async (t) 
   Object.assign(state, { knownBy: [], metadataRequests: 0 });
   assert.equal(await admin.findTopic('t'), null);
   assert.equal(state.metadataRequests, 1);
+});
+
+test('a topic that the user may no longer describe is an authorization error after one request', async (t) => {
+  const cluster = await startCluster(t);
+  await listOn(0, cluster);
+  Object.assign(cluster.state, { isDenied: true, metadataRequests: 0 });
+  await assert.rejects(cluster.admin.findTopic('t'), { code: errorCode.TOPIC_AUTHORIZATION_FAILED });
+  assert.equal(cluster.state.metadataRequests, 1);
 });

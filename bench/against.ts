@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runCommand } from '../cli/kit/run-command.ts';
-import { run } from '../cli/millrace/main.ts';
+import { runCommand } from '#cli/kit/run-command.ts';
+import { run } from '#cli/millrace/main.ts';
 import { type Options, readCount, readOptions, takeOptions, usualWarmSeconds } from './options.ts';
 import { writeApacheHome } from './peer/apache.ts';
 import { logRoot } from './peer/node-properties.ts';

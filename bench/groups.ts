@@ -1,6 +1,6 @@
 /** Group benchmarks: offset commits per second, and the time until a large group is stable. */
 
-import { cpuSeconds } from '../cli/millrace/bench/cluster/process-stats.ts';
+import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { runOnEachBroker } from './brokers.ts';
 import { stableAfterMs } from './load/classic-members.ts';
 import { balancedAfterMs } from './load/consumer-members.ts';

@@ -1,5 +1,5 @@
 /** End-to-end latency at a fixed rate, with one producer and one consumer for each partition. */
-import { Histogram } from '../cli/millrace/bench/load/histogram.ts';
+import { Histogram } from '#cli/millrace/bench/load/histogram.ts';
 import { runOnEachBroker } from './brokers.ts';
 import { generatorRound, type RoundTimes } from './generator.ts';
 import type { Options } from './options.ts';

@@ -2,8 +2,8 @@
 
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readReport } from '../cli/millrace/bench/results/report.ts';
-import type { SideRound } from '../cli/millrace/bench/results/suite-lines.ts';
+import { readReport } from '#cli/millrace/bench/results/report.ts';
+import type { SideRound } from '#cli/millrace/bench/results/suite-lines.ts';
 import { benchBoth } from './against.ts';
 import { readCount, readOptions, takeOptions } from './options.ts';
 import { lineOf, record } from './report.ts';

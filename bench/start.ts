@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { residentMb } from '../cli/millrace/bench/cluster/process-stats.ts';
+import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { startBroker } from './brokers.ts';
 import { produceFrames } from './load/frames.ts';
 import { runClient } from './load/run-client.ts';

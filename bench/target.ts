@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { TestConnection } from '../test/support/clients/test-connection.ts';
+import { TestConnection } from '#test/support/clients/test-connection.ts';
 import { endWithUs } from './children.ts';
 
 export type TargetName = 'ours' | 'peer' | 'sink';

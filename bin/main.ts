@@ -1,10 +1,10 @@
 /** The broker's process, started by `bin/millrace.js`: from this source, or from the bundle in dist/. */
 
-import { exitStatus, exitWithError } from '../engine/coordinator/exit.ts';
-import { chooseLogOutput, readSettings, type Settings, sizeThreadPool } from '../engine/coordinator/settings.ts';
-import { bootThreads } from '../engine/coordinator/shard-pool.ts';
-import { StopSignals } from '../engine/coordinator/stop-signals.ts';
-import { threadModuleUrl } from '../workers/thread-module-url.ts';
+import { exitStatus, exitWithError } from '#engine/coordinator/exit.ts';
+import { chooseLogOutput, readSettings, type Settings, sizeThreadPool } from '#engine/coordinator/settings.ts';
+import { bootThreads } from '#engine/coordinator/shard-pool.ts';
+import { StopSignals } from '#engine/coordinator/stop-signals.ts';
+import { threadModuleUrl } from '#workers/thread-module-url.ts';
 import type * as Run from './run.ts';
 
 const shardEntry = threadModuleUrl('../workers/shard.ts', import.meta.url);

@@ -1,8 +1,8 @@
-import { type MainOptions, main } from '../engine/coordinator/main.ts';
-import { checksum } from '../native-bindings/checksum.ts';
-import { compression } from '../native-bindings/compression.ts';
-import { missingNatives } from '../native-bindings/load-native.ts';
-import { isPortable } from '../native-bindings/portable.ts';
+import { type MainOptions, main } from '#engine/coordinator/main.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
+import { missingNatives } from '#native/load-native.ts';
+import { isPortable } from '#native/portable.ts';
 
 /** Runs the broker with its native bindings. This module is loaded while the shard threads boot. */
 export function run(
@@ -17,6 +17,6 @@ export function run(
     compression,
     missingNatives: missingNatives(),
     isPortable,
-    loadCodec: async () => (await import('../workers/control-codec.ts')).controlCodec(),
+    loadCodec: async () => (await import('#workers/control-codec.ts')).controlCodec(),
   });
 }

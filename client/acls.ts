@@ -1,8 +1,8 @@
 /** Access control lists. */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { aclAny } from '../engine/security/acl-codes.ts';
-import type { AclContent } from '../engine/security/acl-filter.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclAny } from '#engine/security/acl-codes.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 

@@ -1,7 +1,7 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { DescribedGroup } from '../engine/protocol/generated/describe-groups-response.js';
-import type { ListedGroup } from '../engine/protocol/generated/list-groups-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { DescribedGroup } from '#engine/protocol/generated/describe-groups-response.js';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { allOrError, type Outcome } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { KnownCluster, KnownTopic, TopicPartition } from './cluster.ts';

@@ -1,4 +1,4 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from './client.ts';
 import { type ConfigResource, targetOf } from './describe-configs.ts';
 import { throwIfError } from './errors.ts';

@@ -1,6 +1,6 @@
 /** Operations on a group of unknown type: consumer, share or streams. */
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { DescribedGroup, TaskIds } from '#engine/protocol/generated/streams-group-describe-response.js';
 import type { Client } from './client.ts';
 import type { PartitionOffset } from './delete-records.ts';
 import { KafkaError } from './errors.ts';

@@ -1,6 +1,6 @@
-import { apiRow } from '../engine/protocol/api-table.ts';
-import type { ApiMessages } from '../engine/protocol/generated/api-messages.d.ts';
-import type { Init, MessageCodec } from '../engine/protocol/types.ts';
+import { apiRow } from '#engine/protocol/api-table.ts';
+import type { ApiMessages } from '#engine/protocol/generated/api-messages.d.ts';
+import type { Init, MessageCodec } from '#engine/protocol/types.ts';
 
 /** A value of `apiKey` in engine/protocol/api-table.ts. */
 export type ApiKey = keyof ApiMessages;

@@ -1,4 +1,4 @@
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
 import { monotonicMs, sleep } from './timers.ts';

@@ -1,14 +1,14 @@
-import manifest from '#package.json' with { type: 'json' };
-import { apiRow, apiKey as keys } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { encodeApiVersionsRequest } from '../engine/protocol/generated/api-versions-request.js';
+import { apiRow, apiKey as keys } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { encodeApiVersionsRequest } from '#engine/protocol/generated/api-versions-request.js';
 import {
   type ApiVersionsResponse,
   decodeApiVersionsResponse,
-} from '../engine/protocol/generated/api-versions-response.js';
-import { Reader } from '../engine/protocol/reader.ts';
-import { emptyBytes } from '../engine/protocol/types.ts';
-import { Writer } from '../engine/protocol/writer.ts';
+} from '#engine/protocol/generated/api-versions-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import manifest from '#package.json' with { type: 'json' };
 import type { Address } from './addresses.ts';
 import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts';
 import { ClientConnection, type ConnectionOptions } from './connection.ts';

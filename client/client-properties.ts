@@ -1,18 +1,18 @@
 /** Apache Kafka's client properties for connections: timeouts, TLS and SASL. */
 
 import { readFileSync } from 'node:fs';
-import { digests } from '../engine/io/digests.ts';
-import { javaOptions } from '../engine/io/java-options.ts';
-import { kerberos, useKrb5Conf } from '../engine/io/kerberos.ts';
-import { fetchToken } from '../engine/io/oauth-token.ts';
-import { clientJaasOfJavaOptions } from '../engine/metadata/config/java-options.ts';
-import type { SecurityProtocol } from '../engine/metadata/config/listeners.ts';
-import { ConfigError } from '../engine/metadata/config/types.ts';
-import { usesSasl, usesTls } from '../engine/security/protocols.ts';
-import { JaasError } from '../engine/security/sasl/jaas.ts';
-import { serviceNameKey } from '../engine/security/sasl/kerberos-settings.ts';
-import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clients.ts';
-import { tlsSettings } from '../engine/security/tls-settings.ts';
+import { digests } from '#engine/io/digests.ts';
+import { javaOptions } from '#engine/io/java-options.ts';
+import { kerberos, useKrb5Conf } from '#engine/io/kerberos.ts';
+import { fetchToken } from '#engine/io/oauth-token.ts';
+import { clientJaasOfJavaOptions } from '#engine/metadata/config/java-options.ts';
+import type { SecurityProtocol } from '#engine/metadata/config/listeners.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { usesSasl, usesTls } from '#engine/security/protocols.ts';
+import { JaasError } from '#engine/security/sasl/jaas.ts';
+import { serviceNameKey } from '#engine/security/sasl/kerberos-settings.ts';
+import { type SaslClients, saslClients } from '#engine/security/sasl/sasl-clients.ts';
+import { tlsSettings } from '#engine/security/tls-settings.ts';
 import type { ConnectSettings } from './settings.ts';
 
 /** Maps Apache Kafka's client properties to our settings. */
@@ -85,7 +85,7 @@ function settingsOf(properties: ReadonlyMap<string, string>, jaas: () => string 
 /** Reads the certificates that the `ssl.` keys name. Throws ConfigError. */
 function certificatesOf(properties: ReadonlyMap<string, string>): NonNullable<ConnectSettings['tls']> {
   const tls = tlsSettings((key) => properties.get(key) ?? null);
-  return async () => (await import('../engine/io/tls/load-material.ts')).loadMaterial(tls);
+  return async () => (await import('#engine/io/tls/load-material.ts')).loadMaterial(tls);
 }
 
 function isProtocol(text: string): text is SecurityProtocol {

@@ -1,4 +1,4 @@
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { Admin } from './admin.ts';
 import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts';
 import type { BrokerCallOptions, KnownBroker } from './broker.ts';

@@ -2,13 +2,13 @@
 import {
   decodeConsumerProtocolAssignment,
   encodeConsumerProtocolAssignment,
-} from '../engine/protocol/generated/consumer-protocol-assignment.js';
+} from '#engine/protocol/generated/consumer-protocol-assignment.js';
 import {
   decodeConsumerProtocolSubscription,
   encodeConsumerProtocolSubscription,
-} from '../engine/protocol/generated/consumer-protocol-subscription.js';
-import { Reader } from '../engine/protocol/reader.ts';
-import { Writer } from '../engine/protocol/writer.ts';
+} from '#engine/protocol/generated/consumer-protocol-subscription.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import { byTopic } from './call-leaders.ts';
 import type { TopicPartition } from './cluster.ts';
 

@@ -3,8 +3,8 @@
  * forge one.
  */
 import { createHash } from 'node:crypto';
-import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
-import { delayHeader } from '../engine/protocol/delay-headers.ts';
+import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
+import { delayHeader } from '#engine/protocol/delay-headers.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
 import type { PartitionOffset } from './delete-records.ts';

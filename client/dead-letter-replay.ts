@@ -1,5 +1,5 @@
 /** Replays dead letters exactly once, and purges them. All functions throw KafkaError, NoResponse or RangeError. */
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import { type DeadLetterPosition, letterAt, lettersOf, type StoredLetter, sizeOfRecord } from './dead-letter-format.ts';

@@ -2,7 +2,7 @@
  * Checks dead letters against their source partitions. A letter references its source by topic name and offset, which a
  * recreated topic reuses. Timestamps detect that case, because all the new topic's records are newer than the letter.
  */
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

@@ -2,9 +2,9 @@
  * Decides where a replay may write. It writes with the operator's permissions to a topic that the letter names, and
  * anyone with Write on the dead-letter topic can forge a letter. So the cluster's configuration must confirm the target.
  */
-import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
-import { delayHeader } from '../engine/protocol/delay-headers.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
+import { delayHeader } from '#engine/protocol/delay-headers.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { describeAcls } from './acls.ts';
 import type { Client } from './client.ts';
 import { type FailedRecord, isTopicName, type StoredLetter } from './dead-letter-format.ts';

@@ -1,5 +1,5 @@
 /** Detects principals that may write dead letters, but not to the topic that a replay would copy them to. */
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import {
   aclOperation,
   aclPattern,
@@ -7,8 +7,8 @@ import {
   aclResource,
   everyUser,
   wildcard,
-} from '../engine/security/acl-codes.ts';
-import type { AclContent } from '../engine/security/acl-filter.ts';
+} from '#engine/security/acl-codes.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import { describeAcls } from './acls.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';

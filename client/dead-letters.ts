@@ -2,8 +2,8 @@
  * Reads the dead letters (KIP-1191) of share groups and retry topics. All functions throw KafkaError or NoResponse.
  * dead-letter-replay.ts replays and purges them.
  */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Client } from './client.ts';
 import type { KnownTopic } from './cluster.ts';
 import {

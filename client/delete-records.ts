@@ -1,4 +1,4 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { KnownBroker } from './broker.ts';
 import { byTopic, callLeaders, type Outcome } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';

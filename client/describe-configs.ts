@@ -1,5 +1,5 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import type { DescribeConfigsResourceResult } from '../engine/protocol/generated/describe-configs-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import type { Client, Target } from './client.ts';
 import { throwIfError } from './errors.ts';
 

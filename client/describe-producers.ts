@@ -1,8 +1,8 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type {
   DescribeProducersResponse,
   ProducerState,
-} from '../engine/protocol/generated/describe-producers-response.js';
+} from '#engine/protocol/generated/describe-producers-response.js';
 import type { KnownBroker } from './broker.ts';
 import { byTopic, callLeaders, type Outcome, type PartitionResult } from './call-leaders.ts';
 import type { Client } from './client.ts';

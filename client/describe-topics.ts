@@ -1,12 +1,12 @@
-import { zeroUuid } from '../engine/base/brands.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type {
   Cursor,
   DescribeTopicPartitionsResponse,
   DescribeTopicPartitionsResponseTopic,
-} from '../engine/protocol/generated/describe-topic-partitions-response.js';
-import type { MetadataResponseTopic } from '../engine/protocol/generated/metadata-response.js';
+} from '#engine/protocol/generated/describe-topic-partitions-response.js';
+import type { MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
 import type { Client } from './client.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 

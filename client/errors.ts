@@ -1,5 +1,5 @@
-import { ReasonedError } from '../engine/base/reasoned-error.ts';
-import { errorMessage, errorName, isRetriable } from '../engine/protocol/errors.ts';
+import { ReasonedError } from '#engine/base/reasoned-error.ts';
+import { errorMessage, errorName, isRetriable } from '#engine/protocol/errors.ts';
 
 /** A broker responded with an error code. */
 export class KafkaError extends Error {

@@ -1,7 +1,7 @@
-import { zeroUuid } from '../engine/base/brands.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { FetchResponse, PartitionData } from '../engine/protocol/generated/fetch-response.js';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { FetchResponse, PartitionData } from '#engine/protocol/generated/fetch-response.js';
 import type { Attempts } from './attempts.ts';
 import { allOrError, byTopic, partitionName } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';

@@ -1,6 +1,6 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { JoinGroupResponse } from '../engine/protocol/generated/join-group-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
 import { type AssignorName, assignors, type PartitionCounts } from './assignors.ts';
 import type { KnownBroker } from './broker.ts';
 import { byTopic } from './call-leaders.ts';

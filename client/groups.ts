@@ -1,7 +1,7 @@
 /** Describes and deletes consumer groups, and manages their offsets. */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { PastRebalance } from '../engine/protocol/group-calls.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { PastRebalance } from '#engine/protocol/group-calls.ts';
 import { byTopic } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

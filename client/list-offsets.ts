@@ -1,5 +1,5 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { KnownBroker } from './broker.ts';
 import { byTopic, callLeaders, type Outcome } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';

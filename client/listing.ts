@@ -3,9 +3,9 @@
  * reject a request that names a hidden resource, whether or not it exists, which is how gaps are detected.
  */
 
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { aclResource } from '../engine/security/acl-codes.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclResource } from '#engine/security/acl-codes.ts';
 import { describeAcls } from './acls.ts';
 import { isError } from './call-leaders.ts';
 import type { Client } from './client.ts';

@@ -1,6 +1,6 @@
 /** Broker load by partition and client. A broker keeps collecting it for 15 minutes after the last query. */
 
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type {
   BrokerLoad,
   ClientTraffic,
@@ -8,7 +8,7 @@ import type {
   PartitionTraffic,
   ShardLoad,
   Traffic,
-} from '../engine/protocol/load-report.ts';
+} from '#engine/protocol/load-report.ts';
 import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';

@@ -1,7 +1,7 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { remoteMetadataTopic as topic } from '../engine/remote/metadata-records.ts';
-import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '../engine/remote/metadata-topic.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { remoteMetadataTopic as topic } from '#engine/remote/metadata-records.ts';
+import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '#engine/remote/metadata-topic.ts';
 import { type Client, connect } from './client.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 import type { Producer } from './producer.ts';

@@ -1,10 +1,10 @@
 /** The private APIs of cluster mirroring (docs/decisions/0054). */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { AlterMirroredLogsRequest } from '../engine/protocol/generated/write-txn-markers-request.js';
-import type { MirroredLog } from '../engine/protocol/generated/write-txn-markers-response.js';
-import type { MirrorDescriptions, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
-import { ProtocolError } from '../engine/protocol/protocol-error.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { AlterMirroredLogsRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
+import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
+import type { MirrorDescriptions, PromotionCheck, PromotionRequest } from '#engine/protocol/mirror-report.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import type { Client } from './client.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 

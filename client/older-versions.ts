@@ -3,8 +3,8 @@
  * for older brokers: FindCoordinator (KIP-699) and OffsetFetch (KIP-709) take a single key before Kafka 3.0,
  * DeleteTopics takes plain names before 2.8 (KIP-516), and LeaveGroup takes a single member before 2.4 (KIP-345).
  */
-import { zeroUuid } from '../engine/base/brands.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ApiKey, RequestOf, ResponseOf } from './api.ts';
 
 type Send<Key extends ApiKey> = (request: RequestOf<Key>) => Promise<ResponseOf<Key>>;

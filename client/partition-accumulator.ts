@@ -1,5 +1,5 @@
-import { Fifo } from '../engine/base/fifo.ts';
-import type { RecordHeader } from '../engine/protocol/records/batch-builder.ts';
+import { Fifo } from '#engine/base/fifo.ts';
+import type { RecordHeader } from '#engine/protocol/records/batch-builder.ts';
 import type { Attempts } from './attempts.ts';
 import type { TopicPartition } from './cluster.ts';
 

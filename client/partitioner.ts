@@ -1,4 +1,4 @@
-import { murmur2 } from '../engine/base/murmur2.ts';
+import { murmur2 } from '#engine/base/murmur2.ts';
 
 /** Matches the default partitioner of Apache Kafka's clients, so that all producers agree. */
 export function partitionOfKey(key: Uint8Array, count: number): number {

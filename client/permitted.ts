@@ -1,8 +1,8 @@
 /** Queries authorized operations, which avoids a denied attempt in the audit log. */
 
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { aclOperation } from '../engine/security/acl-codes.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclOperation } from '#engine/security/acl-codes.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 

@@ -1,6 +1,6 @@
-import { zeroUuid } from '../engine/base/brands.ts';
-import { metadataLogLimits } from '../engine/base/metadata-limits.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { metadataLogLimits } from '#engine/base/metadata-limits.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ResponseOf } from './api.ts';
 import { throwIfError } from './errors.ts';
 

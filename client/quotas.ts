@@ -1,5 +1,5 @@
 /** Quotas of users, client ids and addresses (KIP-546). */
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 

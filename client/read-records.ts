@@ -1,7 +1,7 @@
-import { CompressionError } from '../engine/base/codec.ts';
-import { batchHeaderBytes } from '../engine/protocol/batch-layout.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { AbortedTransaction } from '../engine/protocol/generated/fetch-response.js';
+import { CompressionError } from '#engine/base/codec.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { AbortedTransaction } from '#engine/protocol/generated/fetch-response.js';
 import {
   batchBaseOffset,
   batchCodec,
@@ -10,14 +10,14 @@ import {
   batchIsTransactional,
   batchNextOffset,
   batchProducerId,
-} from '../engine/protocol/records/batch-view.ts';
-import { controlRecordType, readControlRecordType } from '../engine/protocol/records/control-records.ts';
-import { isIntactStoredBatch, isLegacyBatch } from '../engine/protocol/records/old-batches.ts';
-import { RecordCursor } from '../engine/protocol/records/record-cursor.ts';
-import { walkStored } from '../engine/protocol/records/split-batches.ts';
-import { upgradeLegacyBatch } from '../engine/protocol/records/upgrade-legacy-batch.ts';
-import { checksum } from '../native-bindings/checksum.ts';
-import { compression } from '../native-bindings/compression.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { controlRecordType, readControlRecordType } from '#engine/protocol/records/control-records.ts';
+import { isIntactStoredBatch, isLegacyBatch } from '#engine/protocol/records/old-batches.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { upgradeLegacyBatch } from '#engine/protocol/records/upgrade-legacy-batch.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { partitionName } from './call-leaders.ts';
 import type { TopicPartition } from './cluster.ts';
 import { KafkaError } from './errors.ts';

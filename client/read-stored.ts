@@ -1,7 +1,7 @@
 /** Reads a partition's current contents without waiting for new records. Aborted records are skipped. */
 
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

@@ -1,4 +1,4 @@
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from './call-leaders.ts';
 import type { KnownCluster, TopicPartition } from './cluster.ts';
 import { KafkaError, NoResponse } from './errors.ts';

@@ -1,5 +1,5 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorMessage } from '../engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorMessage } from '#engine/protocol/errors.ts';
 import { byTopic, partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

@@ -1,6 +1,6 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import type { DescribeClusterResponse } from '../engine/protocol/generated/describe-cluster-response.js';
-import { ProtocolError } from '../engine/protocol/protocol-error.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 

@@ -1,7 +1,7 @@
 /** Reads and writes `__remote_log_metadata`, which lists the segments in tiered storage. */
 
-import { errorCode } from '../engine/protocol/errors.ts';
-import { Catalog } from '../engine/remote/catalog.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { Catalog } from '#engine/remote/catalog.ts';
 import {
   decodeRemoteEvent,
   encodeRemoteEvent,
@@ -9,7 +9,7 @@ import {
   partitionOfEvent,
   type RemoteEvent,
   remoteMetadataTopic as topic,
-} from '../engine/remote/metadata-records.ts';
+} from '#engine/remote/metadata-records.ts';
 import type { Client } from './client.ts';
 import { KafkaError } from './errors.ts';
 import { monotonicMs, sleep } from './timers.ts';

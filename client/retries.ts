@@ -1,4 +1,4 @@
-import { deadLetterHeader } from '../engine/protocol/dead-letter-headers.ts';
+import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
 import type { ProducerRecord } from './producer.ts';
 import type { ConsumerRecord } from './read-records.ts';
 

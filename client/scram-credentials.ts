@@ -1,9 +1,9 @@
 /** SCRAM credentials of users (KIP-554). Passwords are salted in this process and never leave it. */
-import { digests } from '../engine/io/digests.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { type ScramMechanism, scramIterations, scramMechanisms } from '../engine/security/sasl/mechanisms.ts';
-import { saltPassword } from '../engine/security/sasl/scram-keys.ts';
+import { digests } from '#engine/io/digests.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { type ScramMechanism, scramIterations, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
+import { saltPassword } from '#engine/security/sasl/scram-keys.ts';
 import type { Client, Target } from './client.ts';
 import { throwIfError } from './errors.ts';
 

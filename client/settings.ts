@@ -1,6 +1,6 @@
-import type { TlsMaterial } from '../engine/base/tls.ts';
-import { emptyBytes } from '../engine/protocol/types.ts';
-import type { SaslClients } from '../engine/security/sasl/sasl-clients.ts';
+import type { TlsMaterial } from '#engine/base/tls.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
+import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
 
 export interface ConnectSettings {
   /** The bootstrap brokers, as `host:port,host:port`. Mutually exclusive with `bootstrapControllers`. */

@@ -1,7 +1,7 @@
 /** Describes share groups and manages their start offsets. */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { DescribeShareGroupOffsetsResponseGroup } from '../engine/protocol/generated/describe-share-group-offsets-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { DescribeShareGroupOffsetsResponseGroup } from '#engine/protocol/generated/describe-share-group-offsets-response.js';
 import { byTopic } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** The queue state of each share partition: available records, locks by member, and redeliveries. */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { ShareProgress } from '../engine/protocol/share-progress.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ShareProgress } from '#engine/protocol/share-progress.ts';
 import { byTopic, isError, partitionName } from './call-leaders.ts';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

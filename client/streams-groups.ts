@@ -1,7 +1,7 @@
 /** Describes streams groups (KIP-1071). Their offsets are managed like those of consumer groups. */
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { DescribedGroup, TaskIds } from '../engine/protocol/generated/streams-group-describe-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { DescribedGroup, TaskIds } from '#engine/protocol/generated/streams-group-describe-response.js';
 import type { Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';
 import { throwIfError } from './errors.ts';

@@ -1,6 +1,6 @@
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { TierStatus } from '../engine/protocol/tier-report.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { TierStatus } from '#engine/protocol/tier-report.ts';
 import type { Client } from './client.ts';
 import { KafkaError, throwIfError } from './errors.ts';
 

@@ -1,9 +1,9 @@
-import { compressionCodec } from '../engine/base/codec.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { BatchBuilder } from '../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../native-bindings/checksum.ts';
-import { compression } from '../native-bindings/compression.ts';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { byTopic, partitionName } from './call-leaders.ts';
 import type { CallOptions, Client } from './client.ts';
 import type { TopicPartition } from './cluster.ts';

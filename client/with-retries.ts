@@ -1,6 +1,6 @@
 /** Retries of whole operations. `Attempts` retries single requests, within the client's own timeout. */
 
-import { errorCode } from '../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import { monotonicMs, sleep } from './timers.ts';
 

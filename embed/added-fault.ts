@@ -1,4 +1,4 @@
-import { monotonicMs, sleep } from '../client/timers.ts';
+import { monotonicMs, sleep } from '#client/timers.ts';
 import type { FaultDirectory } from '../faults/fault-directory.ts';
 import type { Fault } from './fault-types.ts';
 

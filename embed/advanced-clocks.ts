@@ -1,5 +1,5 @@
 /** How far the clocks of this process's embedded clusters were advanced, so that its queues can follow them. */
-import { wallMs } from '../client/timers.ts';
+import { wallMs } from '#client/timers.ts';
 
 type Listener = (byMs: number) => void;
 

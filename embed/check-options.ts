@@ -1,5 +1,5 @@
 /** Validates options at run time, for users without TypeScript. */
-import { didYouMean } from '../engine/base/similar-word.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
 import type { BrokerOptions, ClusterOptions, GroupOptions, LogLevel, ReadOptions, TopicOptions } from './types.ts';
 
 type Names<Options> = Readonly<Record<keyof Options, true>>;

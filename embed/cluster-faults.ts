@@ -1,8 +1,8 @@
-import type { Client } from '../client/client.ts';
-import type { TopicPartition } from '../client/cluster.ts';
-import { NoResponse } from '../client/errors.ts';
-import { wallMs } from '../client/timers.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { NoResponse } from '#client/errors.ts';
+import { wallMs } from '#client/timers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FaultDirectory, FaultState } from '../faults/fault-directory.ts';
 import { FieldReader } from '../faults/field-reader.ts';
 import { coordinatorPartition, moveLeader } from '../faults/leaders.ts';

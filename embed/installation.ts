@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isBundled } from '../bin/source-stamp.js';
+import { isBundled } from '#bin/source-stamp.js';
 
 let found: string | undefined;
 

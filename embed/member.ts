@@ -1,5 +1,5 @@
-import { addressText } from '../client/addresses.ts';
-import type { Uuid } from '../engine/base/brands.ts';
+import { addressText } from '#client/addresses.ts';
+import type { Uuid } from '#engine/base/brands.ts';
 import { NodeProcess } from './node-process.ts';
 import type { NodeLayout } from './properties.ts';
 import type { ClusterNode, LogLevel } from './types.ts';

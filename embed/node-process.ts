@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { clearTimeout, setTimeout } from '../client/timers.ts';
-import type { EmbeddedCommand, EmbeddedReport } from '../engine/base/embedded.ts';
+import { clearTimeout, setTimeout } from '#client/timers.ts';
+import type { EmbeddedCommand, EmbeddedReport } from '#engine/base/embedded.ts';
 import { nodeProgram } from './installation.ts';
 
 type Serving = Extract<EmbeddedReport, { kind: 'serving' }>;

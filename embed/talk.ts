@@ -1,12 +1,12 @@
 /** Test helpers that query and modify a cluster over the Kafka protocol. */
 
-import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
-import { type Client, connect } from '../client/client.ts';
-import { KafkaError } from '../client/errors.ts';
-import type { ConsumerRecord } from '../client/read-records.ts';
-import { monotonicMs, sleep } from '../client/timers.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { type AnyGroup, describeAnyGroup } from '#client/any-group.ts';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { monotonicMs, sleep } from '#client/timers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { helperClientId } from '../faults/helper-client.ts';
 import type {
   ClusterNode,

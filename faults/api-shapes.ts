@@ -1,5 +1,5 @@
 /** What fault rules must know about the messages of each API. */
-import type { apiKey } from '../engine/protocol/api-table.ts';
+import type { apiKey } from '#engine/protocol/api-table.ts';
 
 export type ApiName = keyof typeof apiKey;
 

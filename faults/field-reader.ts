@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { didYouMean } from '../engine/base/similar-word.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
 
 const maxInt32 = 2 ** 31 - 1;
 const maxTextLength = 32_767;

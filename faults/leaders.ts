@@ -1,12 +1,12 @@
 /** Moves leaders and coordinators, through the public protocol. */
-import type { Client } from '../client/client.ts';
-import type { TopicPartition } from '../client/cluster.ts';
-import { electLeaders } from '../client/elect-leaders.ts';
-import { throwIfError } from '../client/errors.ts';
-import { findCoordinator } from '../client/groups.ts';
-import { alterReassignments } from '../client/reassignments.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { partitionOfGroup } from '../engine/protocol/group-partition.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { electLeaders } from '#client/elect-leaders.ts';
+import { throwIfError } from '#client/errors.ts';
+import { findCoordinator } from '#client/groups.ts';
+import { alterReassignments } from '#client/reassignments.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 
 const offsetsTopic = '__consumer_offsets';
 

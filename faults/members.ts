@@ -1,12 +1,12 @@
 /** Injects faults into groups and transactional producers, through the public protocol. */
 
 import { randomUUID } from 'node:crypto';
-import { type AnyGroup, describeAnyGroup } from '../client/any-group.ts';
-import type { Client } from '../client/client.ts';
-import { KafkaError, throwIfError } from '../client/errors.ts';
-import { monotonicMs, sleep } from '../client/timers.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import { type AnyGroup, describeAnyGroup } from '#client/any-group.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { monotonicMs, sleep } from '#client/timers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { describeTransaction, terminateTransaction } from '../operations/transactions/coordinated.ts';
 
 /** A field that is undefined matches every member. */

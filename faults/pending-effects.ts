@@ -1,7 +1,7 @@
 /** Each function describes a node's pending work, or returns undefined if there is none. */
-import type { Client } from '../client/client.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 /** A transaction that had timed out at `wallMs`, and is still in one of these states. */
 export async function pendingAbort(

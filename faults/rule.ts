@@ -1,7 +1,7 @@
 /** Fault rules, and their validation. */
-import { didYouMean } from '../engine/base/similar-word.ts';
-import { apiTable } from '../engine/protocol/api-table.ts';
-import { errorCode, errorName } from '../engine/protocol/errors.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
+import { apiTable } from '#engine/protocol/api-table.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import { type ApiName, canFail, canMatchBy } from './api-shapes.ts';
 import { FieldReader } from './field-reader.ts';
 

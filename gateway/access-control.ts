@@ -1,4 +1,4 @@
-import type { Logger } from '../engine/base/logger.ts';
+import type { Logger } from '#engine/base/logger.ts';
 import type { AccessSettings } from './access-settings.ts';
 import type { CallerClients } from './caller-clients.ts';
 import { Editors } from './editors.ts';

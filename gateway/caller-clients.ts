@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { type Client, connect } from '../client/client.ts';
-import type { Producer } from '../client/producer.ts';
+import { type Client, connect } from '#client/client.ts';
+import type { Producer } from '#client/producer.ts';
 import {
   type CallerConnection,
   type CallerSettings,

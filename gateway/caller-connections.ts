@@ -1,13 +1,13 @@
 /** Connects the gateway to the cluster on behalf of a caller. */
-import { type Client, connect } from '../client/client.ts';
-import { KafkaError } from '../client/errors.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import { digests } from '../engine/io/digests.ts';
-import { kerberos } from '../engine/io/kerberos.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { gssapiClient } from '../engine/security/sasl/gssapi.ts';
-import { KerberosError } from '../engine/security/sasl/kerberos.ts';
-import { type SaslClients, saslClients } from '../engine/security/sasl/sasl-clients.ts';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { digests } from '#engine/io/digests.ts';
+import { kerberos } from '#engine/io/kerberos.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { gssapiClient } from '#engine/security/sasl/gssapi.ts';
+import { KerberosError } from '#engine/security/sasl/kerberos.ts';
+import { type SaslClients, saslClients } from '#engine/security/sasl/sasl-clients.ts';
 import type { Caller } from './http/caller.ts';
 import { HttpError } from './http/http-error.ts';
 import { credentialsIn, nameAndPassword } from './identity.ts';

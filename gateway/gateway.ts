@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, connect } from '../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../client/errors.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import type { Logger } from '../engine/base/logger.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { type Audit, GatewayAccessControl } from './access-control.ts';
 import { type AccessSettings, accessSettings } from './access-settings.ts';
 import { CallerClients } from './caller-clients.ts';

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Logger } from '../engine/base/logger.ts';
-import { SchemaIds } from '../engine/base/schema-ids.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { SchemaIds } from '#engine/base/schema-ids.ts';
 import { SchemaResponses } from './payload-checks/schema-responses.ts';
 import { digestOf } from './registry/guid.ts';
 import type { KafkaSchemaLog } from './registry/schema-log.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KafkaError, NoResponse } from '../client/errors.ts';
-import type { Logger } from '../engine/base/logger.ts';
-import { SchemaIds } from '../engine/base/schema-ids.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { SchemaIds } from '#engine/base/schema-ids.ts';
 import type { KafkaSchemaLog } from './registry/schema-log.ts';
 import { problemWarning, type TopicProblem } from './registry/topic-check.ts';
 

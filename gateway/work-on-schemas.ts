@@ -2,7 +2,7 @@
  * The child process for long schema tasks. `SchemaProcesses` starts it, and it exits when the gateway disconnects or
  * dies.
  */
-import { runWithTimeout } from '../engine/io/time-limit.ts';
+import { runWithTimeout } from '#engine/io/time-limit.ts';
 import { outcomeOf, type SchemaOutcome } from './registry/schema-outcome.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
 

@@ -1,11 +1,11 @@
 /** The two clusters of a mirror, as its fetchers use them. */
-import type { Client } from '../client/client.ts';
-import type { KnownCluster } from '../client/cluster.ts';
-import { NoResponse, throwIfError } from '../client/errors.ts';
-import { alterMirroredLogs } from '../client/mirrors.ts';
-import { readerId } from '../engine/base/fetch-reader.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
-import { emptyBytes } from '../engine/protocol/types.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import { NoResponse, throwIfError } from '#client/errors.ts';
+import { alterMirroredLogs } from '#client/mirrors.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import { lastFetchWithNames } from './fetch/alignment.ts';
 import type { Destination, MirrorSource } from './fetch/clusters.ts';
 

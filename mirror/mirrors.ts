@@ -1,6 +1,6 @@
 /** Starts, replaces and stops a broker's mirrors according to the metadata. */
 
-import { Client } from '../client/client.ts';
+import { Client } from '#client/client.ts';
 import {
   type ClientProperties,
   clientPrefix,
@@ -8,9 +8,9 @@ import {
   type MirrorDefinition,
   mirrorsIn,
   parseStored,
-} from '../engine/base/mirror.ts';
-import type { MirrorReport, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
-import type { MirroredTopic, MirrorMetadata } from '../engine/threads/mirror-task.ts';
+} from '#engine/base/mirror.ts';
+import type { MirrorReport, PromotionCheck, PromotionRequest } from '#engine/protocol/mirror-report.ts';
+import type { MirroredTopic, MirrorMetadata } from '#engine/threads/mirror-task.ts';
 import { callTimeoutMs, type MirrorHost, RunningMirror } from './running-mirror.ts';
 import { StateLog } from './state-log.ts';
 import { fencesIn, unfenceSource } from './sync/fence.ts';

@@ -1,14 +1,14 @@
 /** One mirror on one broker, for one version of its definition. */
-import { Client } from '../client/client.ts';
-import { KnownCluster } from '../client/cluster.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import type { Clock } from '../engine/base/clock.ts';
-import type { Logger } from '../engine/base/logger.ts';
-import { type ClientProperties, isTopicStopped, type MirrorDefinition, mirrorNameKey } from '../engine/base/mirror.ts';
-import { copiesConfig } from '../engine/base/mirror-selection.ts';
-import type { MirrorStore } from '../engine/base/mirror-store.ts';
-import type { MirrorReport, PromotionCheck, PromotionRequest } from '../engine/protocol/mirror-report.ts';
-import type { MirroredTopic } from '../engine/threads/mirror-task.ts';
+import { Client } from '#client/client.ts';
+import { KnownCluster } from '#client/cluster.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { type ClientProperties, isTopicStopped, type MirrorDefinition, mirrorNameKey } from '#engine/base/mirror.ts';
+import { copiesConfig } from '#engine/base/mirror-selection.ts';
+import type { MirrorStore } from '#engine/base/mirror-store.ts';
+import type { MirrorReport, PromotionCheck, PromotionRequest } from '#engine/protocol/mirror-report.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { LocalBroker, sourceOf } from './connections.ts';
 import { MirrorFetchers } from './fetch/fetchers.ts';
 import { MirrorSync } from './sync/mirror-sync.ts';

@@ -1,11 +1,11 @@
 /** The topic with the state of all mirrors. Keys are `MIRROR/TABLE/KEY`, and values are JSON (docs/decisions/0054). */
-import type { Client } from '../client/client.ts';
-import { KafkaError, NoResponse } from '../client/errors.ts';
-import type { Logger } from '../engine/base/logger.ts';
-import { mirrorStateTopic, parseStored } from '../engine/base/mirror.ts';
-import type { MirrorStore } from '../engine/base/mirror-store.ts';
-import { Semaphore } from '../engine/base/semaphore.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { mirrorStateTopic, parseStored } from '#engine/base/mirror.ts';
+import type { MirrorStore } from '#engine/base/mirror-store.ts';
+import { Semaphore } from '#engine/base/semaphore.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { inChunks } from '../operations/in-chunks.ts';
 import { countBrokers } from './sync/local-topics.ts';
 

@@ -1,6 +1,6 @@
 /** Decompresses into a reusable per-thread buffer, which avoids allocation and garbage collection for each batch. */
-import { type CompressionCodec, CompressionError, compressionCodec } from '../engine/base/codec.ts';
-import { batchLimits } from '../engine/base/limits.ts';
+import { type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { batchLimits } from '#engine/base/limits.ts';
 import { loadPrebuilt } from './load-native.ts';
 
 /** What inflate.c exports. */

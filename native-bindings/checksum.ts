@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import type { Checksum } from '../engine/base/codec.ts';
+import type { Checksum } from '#engine/base/codec.ts';
 import { crc32cPlain } from './crc32c-plain.ts';
 import { type NativeRecords, nativeRecords } from './native-records.ts';
 

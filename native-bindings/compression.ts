@@ -3,8 +3,8 @@
  * up front (if the data declares it) and during decompression. Everything except native zstd runs on the calling
  * thread.
  */
-import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '../engine/base/codec.ts';
-import { batchLimits } from '../engine/base/limits.ts';
+import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { batchLimits } from '#engine/base/limits.ts';
 import { canInflateInline, inflateInline } from './brief-inflate.ts';
 import { lazyNative } from './load-native.ts';
 import { lz4CompressFrame, lz4DecompressFrame, walkLz4Frame, withLz4HeaderSum } from './lz4-frame.ts';

@@ -1,5 +1,5 @@
 /** LZ4 blocks in TypeScript (lz4/lz4, lz4_Block_format.md). */
-import { CompressionError } from '../engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 
 const hashBits = 14;
 const hashShift = 32 - hashBits;

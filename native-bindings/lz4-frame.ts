@@ -4,7 +4,7 @@
  * consumers cannot read are refused: those with blocks that refer to earlier blocks, and those with empty blocks, which
  * consumers take for the end of the frame.
  */
-import { CompressionError } from '../engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 import { lz4BlockBound, lz4CompressBlock, lz4DecompressBlock } from './lz4-block.ts';
 import { lz4AttemptsOf, lz4CompressBlockThoroughly } from './lz4-thorough.ts';
 import { xxhash32 } from './xxhash32.ts';

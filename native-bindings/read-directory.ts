@@ -1,4 +1,4 @@
-import type { ReadEntry } from '../engine/base/disk.ts';
+import type { ReadEntry } from '#engine/base/disk.ts';
 import { loadPrebuilt } from './load-native.ts';
 
 /** The function of read-directory.c, one task of libuv's pool. */

@@ -1,4 +1,4 @@
-import { type RecordWalk, recordFaults } from '../engine/base/record-walk.ts';
+import { type RecordWalk, recordFaults } from '#engine/base/record-walk.ts';
 import { nativeRecords } from './native-records.ts';
 
 function wrapNative(native: NonNullable<typeof nativeRecords>): RecordWalk {

@@ -1,5 +1,5 @@
 /** Raw snappy blocks in TypeScript (google/snappy, format_description.txt). */
-import { CompressionError } from '../engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 
 /** Matches are searched for within a block of this size, so that an offset fits two bytes. */
 const blockBytes = 65_536;

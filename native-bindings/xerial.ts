@@ -2,8 +2,8 @@
  * The framing of snappy-java's streams, which Kafka's clients write: a header of 16 bytes, then blocks of raw snappy,
  * each after its length. Several streams may follow each other. Without the header the bytes are one raw block.
  */
-import { CompressionError } from '../engine/base/codec.ts';
-import { joinedBytes } from '../engine/base/joined-bytes.ts';
+import { CompressionError } from '#engine/base/codec.ts';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { snappyBlockSize } from './snappy-plain.ts';
 
 export interface SnappyBlocks {

@@ -1,6 +1,6 @@
 /** gzip and zstd with node:zlib, which can stop inflating at a limit. */
 import { constants, gunzipSync, gzipSync, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { CompressionError } from '../engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 import { zstdContentSize, zstdFrames } from './zstd-frames.ts';
 
 /** Output is collected in chunks of at most this size, regardless of the declared size. */

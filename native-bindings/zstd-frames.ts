@@ -3,7 +3,7 @@
  * later read a batch: data that ends with an incomplete frame, and a window of any size if there is room for the whole
  * result.
  */
-import { CompressionError } from '../engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 
 const frameMagic = 0xfd2f_b528;
 /** The magic number of a skippable frame, without its last four bits. */

@@ -1,11 +1,11 @@
 /** Producers outlive a lost cluster, keeping IDs that it allocated after its last backup or while it was mirrored. */
 import { randomUUID } from 'node:crypto';
-import type { Client } from '../client/client.ts';
-import { KafkaError, throwIfError } from '../client/errors.ts';
-import { type RetryOptions, withRetries } from '../client/with-retries.ts';
-import { zeroUuid } from '../engine/base/brands.ts';
-import { restoreKey } from '../engine/base/restore.ts';
-import { apiKey } from '../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { type RetryOptions, withRetries } from '#client/with-retries.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 
 /** More IDs than a cluster allocates between two backups. */
 const producerIdStep = 1_000_000_000n;

@@ -6,8 +6,8 @@
 import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
-import { type BundleName, bundles, sourceStamp } from '../bin/source-stamp.js';
-import { sourceCommit } from '../engine/io/build-commit.ts';
+import { type BundleName, bundles, sourceStamp } from '#bin/source-stamp.js';
+import { sourceCommit } from '#engine/io/build-commit.ts';
 import { licenceTexts } from './licences.ts';
 import { packageEntries, writePackageTypes } from './package-types.ts';
 import { packagesBesideBundle } from './packed-manifest.ts';

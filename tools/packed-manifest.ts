@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BundleName, bundles, isBundled } from '../bin/source-stamp.js';
+import { type BundleName, bundles, isBundled } from '#bin/source-stamp.js';
 import { repositoryRoot } from './source-files.ts';
 
 /** Packages that cannot be bundled, because they load worker entry points or native addons by relative path. */

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import manifest from '#package.json' with { type: 'json' };
 
 export const repositoryRoot = fileURLToPath(new URL('..', import.meta.url));
 
@@ -35,11 +36,12 @@ export interface Import {
 const importPattern =
   /(?:^|\n)\s*(?:import|export)\s[^'"`;]*?from\s*['"]([^'"]+)['"]|(?:^|\n)\s*import\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|new URL\(\s*['"](\.[^'"]+\.ts)['"]/g;
 
-const aliases: Readonly<Record<string, string>> = {
-  '#engine/': 'engine/',
-  '#native/': 'native-bindings/',
-  '#workers/': 'workers/',
-};
+/** The subpath imports of package.json, each with its top-level folder, such as `#engine/` and `engine/`. */
+export const aliases: ReadonlyMap<string, string> = new Map(
+  Object.entries(manifest.imports)
+    .filter(([alias]) => alias.endsWith('/*'))
+    .map(([alias, folder]) => [alias.slice(0, -1), folder.slice('./'.length, -1)]),
+);
 
 export function importsOf(path: string, source: string): Import[] {
   const found: Import[] = [];
@@ -52,7 +54,7 @@ export function importsOf(path: string, source: string): Import[] {
 
 function resolveInternal(path: string, specifier: string): string | undefined {
   if (specifier.startsWith('.')) return normalize(join(dirname(path), specifier));
-  for (const [alias, folder] of Object.entries(aliases)) {
+  for (const [alias, folder] of aliases) {
     if (specifier.startsWith(alias)) return folder + specifier.slice(alias.length);
   }
   return undefined;

@@ -1,13 +1,13 @@
 import { createRequire } from 'node:module';
 import { MessageChannel } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
-import { batchLimits } from '../engine/base/limits.ts';
-import type { Logger } from '../engine/base/logger.ts';
-import { cleanerLimits } from '../engine/base/partition-limits.ts';
-import { payloadLimits } from '../engine/base/payload-limits.ts';
-import type { AssignedPartitions, AssignmentTask } from '../engine/groups/consumer/assign/types.ts';
-import type { TaskAssignment, TaskTargets } from '../engine/groups/streams/sticky.ts';
-import { systemClock } from '../engine/io/clock.ts';
+import { batchLimits } from '#engine/base/limits.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { cleanerLimits } from '#engine/base/partition-limits.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
+import type { AssignedPartitions, AssignmentTask } from '#engine/groups/consumer/assign/types.ts';
+import type { TaskAssignment, TaskTargets } from '#engine/groups/streams/sticky.ts';
+import { systemClock } from '#engine/io/clock.ts';
 import type {
   CleanedSegment,
   CleaningJob,
@@ -15,11 +15,11 @@ import type {
   CleaningReport,
   CleaningRequest,
   ReplaceVerdict,
-} from '../engine/log/compaction/cleaning-request.ts';
-import type { CompletedBatch } from '../engine/log/validation/complete-batch.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import type { BatchJobs } from '../engine/replica/host.ts';
-import { NodeTotal } from '../engine/threads/node-total.ts';
+} from '#engine/log/compaction/cleaning-request.ts';
+import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { BatchJobs } from '#engine/replica/host.ts';
+import { NodeTotal } from '#engine/threads/node-total.ts';
 import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
 import type { CleaningCommand, CleanLogTask } from './jobs/clean-log.ts';

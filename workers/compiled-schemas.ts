@@ -1,7 +1,7 @@
-import { payloadLimits } from '../engine/base/payload-limits.ts';
-import type { SchemaIds, SchemaName } from '../engine/base/schema-ids.ts';
-import { runWithTimeout } from '../engine/io/time-limit.ts';
-import { describeSchema } from '../engine/protocol/records/schema-reference.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
+import type { SchemaIds, SchemaName } from '#engine/base/schema-ids.ts';
+import { runWithTimeout } from '#engine/io/time-limit.ts';
+import { describeSchema } from '#engine/protocol/records/schema-reference.ts';
 import { compileValidator } from '../gateway/payload-checks/compile.ts';
 import { SchemaRequests } from '../gateway/payload-checks/schema-requests.ts';
 import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-responses.ts';

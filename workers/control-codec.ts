@@ -1,5 +1,5 @@
 import { Packr } from 'msgpackr/pack';
-import type { ControlCodec } from '../engine/threads/mesh.ts';
+import type { ControlCodec } from '#engine/threads/mesh.ts';
 
 /**
  * Encodes control messages between threads with msgpack, as plain maps, so that neither side has to know the other's

@@ -3,21 +3,21 @@
  * parent program (embed/) spawns this process, which exits with it.
  */
 import { rmSync } from 'node:fs';
-import type { EmbeddedCommand, EmbeddedReport } from '../engine/base/embedded.ts';
-import { withAddresses } from '../engine/coordinator/addresses.ts';
-import { exitStatus } from '../engine/coordinator/exit.ts';
-import { Node } from '../engine/coordinator/node.ts';
-import { configOf } from '../engine/coordinator/settings.ts';
-import type { ShardRunner } from '../engine/coordinator/shard-pool.ts';
-import { createLogger, levelsFrom } from '../engine/io/logger.ts';
-import type { BindError } from '../engine/io/net/bind-error.ts';
-import { supportsReusePort } from '../engine/io/net/bind-probe.ts';
-import { type HeldPort, holdPort } from '../engine/io/net/held-port.ts';
-import { brokerConfigWarnings } from '../engine/metadata/config/broker-config.ts';
-import type { ShardTask } from '../engine/shard/shard-task.ts';
+import type { EmbeddedCommand, EmbeddedReport } from '#engine/base/embedded.ts';
+import { withAddresses } from '#engine/coordinator/addresses.ts';
+import { exitStatus } from '#engine/coordinator/exit.ts';
+import { Node } from '#engine/coordinator/node.ts';
+import { configOf } from '#engine/coordinator/settings.ts';
+import type { ShardRunner } from '#engine/coordinator/shard-pool.ts';
+import { createLogger, levelsFrom } from '#engine/io/logger.ts';
+import type { BindError } from '#engine/io/net/bind-error.ts';
+import { supportsReusePort } from '#engine/io/net/bind-probe.ts';
+import { type HeldPort, holdPort } from '#engine/io/net/held-port.ts';
+import { brokerConfigWarnings } from '#engine/metadata/config/broker-config.ts';
+import type { ShardTask } from '#engine/shard/shard-task.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { NodeFaults } from '../faults/node/node-faults.ts';
-import { checksum } from '../native-bindings/checksum.ts';
-import { compression } from '../native-bindings/compression.ts';
 import { controlCodec } from './control-codec.ts';
 import { runShardWith } from './shard.ts';
 import { threadModuleUrl } from './thread-module-url.ts';

@@ -1,16 +1,16 @@
-import { parseAddresses } from '../client/addresses.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import type { TlsMaterial } from '../engine/base/tls.ts';
-import { digests } from '../engine/io/digests.ts';
-import { kerberos } from '../engine/io/kerberos.ts';
-import { fetchToken } from '../engine/io/oauth-token.ts';
-import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
-import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../engine/metadata/config/resolve.ts';
-import { signForwardedAddress } from '../engine/security/forwarded-address.ts';
-import { httpListener, listenerValues, protocolOf, usesTls } from '../engine/security/protocols.ts';
-import { localClients, nodeClients, ownService } from '../engine/security/sasl/node-clients.ts';
-import { textsOf, tlsSettings } from '../engine/security/tls-settings.ts';
-import type { GatewayPeer, GatewayTask } from '../engine/threads/gateway-task.ts';
+import { parseAddresses } from '#client/addresses.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import type { TlsMaterial } from '#engine/base/tls.ts';
+import { digests } from '#engine/io/digests.ts';
+import { kerberos } from '#engine/io/kerberos.ts';
+import { fetchToken } from '#engine/io/oauth-token.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { signForwardedAddress } from '#engine/security/forwarded-address.ts';
+import { httpListener, listenerValues, protocolOf, usesTls } from '#engine/security/protocols.ts';
+import { localClients, nodeClients, ownService } from '#engine/security/sasl/node-clients.ts';
+import { textsOf, tlsSettings } from '#engine/security/tls-settings.ts';
+import type { GatewayPeer, GatewayTask } from '#engine/threads/gateway-task.ts';
 import { type AccessSettings, accessSettings } from '../gateway/access-settings.ts';
 import type { CallerSettings } from '../gateway/caller-connections.ts';
 import { type CertificateSource, certificateSource } from '../gateway/http/certificates.ts';
@@ -59,7 +59,7 @@ function kerberosService(config: EffectiveBrokerConfig, peer: GatewayPeer): Call
 }
 
 async function certificates(config: EffectiveBrokerConfig, listener: string, isCaller: boolean): Promise<TlsMaterial> {
-  const { loadMaterial } = await import('../engine/io/tls/load-material.ts');
+  const { loadMaterial } = await import('#engine/io/tls/load-material.ts');
   const material = await loadMaterial(tlsSettings(textsOf(listenerValues(config, listener))));
   // The gateway connects to its own node, whose certificate need not name this address. Callers must not get the node's
   // identity.

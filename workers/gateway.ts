@@ -1,8 +1,8 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { assert } from '../engine/base/assert.ts';
-import { jsonLogs } from '../engine/io/json-log.ts';
-import type { GatewayTask } from '../engine/threads/gateway-task.ts';
-import type { HttpReport } from '../engine/threads/http-report.ts';
+import { assert } from '#engine/base/assert.ts';
+import { jsonLogs } from '#engine/io/json-log.ts';
+import type { GatewayTask } from '#engine/threads/gateway-task.ts';
+import type { HttpReport } from '#engine/threads/http-report.ts';
 import { backupSettings } from '../gateway/console/backups.ts';
 import { Gateway } from '../gateway/gateway.ts';
 import { gatewayConnections } from './gateway-connections.ts';

@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../engine/base/clock.ts';
-import { Fifo } from '../engine/base/fifo.ts';
-import type { NodeTotal } from '../engine/threads/node-total.ts';
+import type { Clock, Timer } from '#engine/base/clock.ts';
+import { Fifo } from '#engine/base/fifo.ts';
+import type { NodeTotal } from '#engine/threads/node-total.ts';
 
 /** A thread ends after this time without a job. */
 export const idleMs = 30_000;

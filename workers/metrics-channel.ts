@@ -1,9 +1,9 @@
 import { BroadcastChannel } from 'node:worker_threads';
-import type { LagReport } from '../engine/metrics/lag.ts';
-import type { ShareReport } from '../engine/metrics/share-activity.ts';
-import type { ClientPush } from '../engine/protocol/client-push.ts';
-import type { MirrorReport } from '../engine/protocol/mirror-report.ts';
-import type { TierReport } from '../engine/protocol/tier-report.ts';
+import type { LagReport } from '#engine/metrics/lag.ts';
+import type { ShareReport } from '#engine/metrics/share-activity.ts';
+import type { ClientPush } from '#engine/protocol/client-push.ts';
+import type { MirrorReport } from '#engine/protocol/mirror-report.ts';
+import type { TierReport } from '#engine/protocol/tier-report.ts';
 
 export type MetricsMessage =
   | { readonly kind: 'lagWanted' }

@@ -1,36 +1,36 @@
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { assert } from '../engine/base/assert.ts';
-import { limits } from '../engine/base/limits.ts';
-import { sharedMs, systemClock } from '../engine/io/clock.ts';
-import { collectWhenIdle } from '../engine/io/collect-when-idle.ts';
-import { DirectoryState } from '../engine/io/disk/directory-state.ts';
-import { SpaceMonitor } from '../engine/io/disk/space-monitor.ts';
-import { type HttpResponse, type HttpServer, serveHttp } from '../engine/io/net/http-server.ts';
-import { processStats } from '../engine/io/process-facts.ts';
-import { SharedMetadata } from '../engine/metadata/columns/shared-metadata.ts';
-import type { OtlpSettings } from '../engine/metadata/config/otlp-settings.ts';
-import { ClientMetrics } from '../engine/metrics/client-metrics.ts';
+import { assert } from '#engine/base/assert.ts';
+import { limits } from '#engine/base/limits.ts';
+import { sharedMs, systemClock } from '#engine/io/clock.ts';
+import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
+import { DirectoryState } from '#engine/io/disk/directory-state.ts';
+import { SpaceMonitor } from '#engine/io/disk/space-monitor.ts';
+import { type HttpResponse, type HttpServer, serveHttp } from '#engine/io/net/http-server.ts';
+import { processStats } from '#engine/io/process-facts.ts';
+import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
+import type { OtlpSettings } from '#engine/metadata/config/otlp-settings.ts';
+import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
 import {
   contentType,
   type ExpositionFormat,
   formatFor,
   type MetricFamily,
   renderFamilies,
-} from '../engine/metrics/exposition.ts';
-import { healthOf } from '../engine/metrics/health.ts';
-import { LagReports } from '../engine/metrics/lag-reports.ts';
-import { MetadataReader } from '../engine/metrics/metadata-reader.ts';
-import type { MetricsMoment, MetricsSource } from '../engine/metrics/metrics-source.ts';
-import type { MetricsCommand, MetricsTask } from '../engine/metrics/metrics-task.ts';
-import { NodeCells } from '../engine/metrics/node-cells.ts';
-import { noteIntervalMs, RecentSums } from '../engine/metrics/recent-sums.ts';
-import { renderMetrics } from '../engine/metrics/render-metrics.ts';
-import { ShareTotals } from '../engine/metrics/share-activity.ts';
-import { sumThreads } from '../engine/metrics/thread-sums.ts';
-import type { MirrorReport } from '../engine/protocol/mirror-report.ts';
-import type { TierReport } from '../engine/protocol/tier-report.ts';
-import { readReplicationRates } from '../engine/shard/partitions/replication-quotas.ts';
-import type { HttpReport } from '../engine/threads/http-report.ts';
+} from '#engine/metrics/exposition.ts';
+import { healthOf } from '#engine/metrics/health.ts';
+import { LagReports } from '#engine/metrics/lag-reports.ts';
+import { MetadataReader } from '#engine/metrics/metadata-reader.ts';
+import type { MetricsMoment, MetricsSource } from '#engine/metrics/metrics-source.ts';
+import type { MetricsCommand, MetricsTask } from '#engine/metrics/metrics-task.ts';
+import { NodeCells } from '#engine/metrics/node-cells.ts';
+import { noteIntervalMs, RecentSums } from '#engine/metrics/recent-sums.ts';
+import { renderMetrics } from '#engine/metrics/render-metrics.ts';
+import { ShareTotals } from '#engine/metrics/share-activity.ts';
+import { sumThreads } from '#engine/metrics/thread-sums.ts';
+import type { MirrorReport } from '#engine/protocol/mirror-report.ts';
+import type { TierReport } from '#engine/protocol/tier-report.ts';
+import { readReplicationRates } from '#engine/shard/partitions/replication-quotas.ts';
+import type { HttpReport } from '#engine/threads/http-report.ts';
 import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
 
 /**

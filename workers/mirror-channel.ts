@@ -8,7 +8,7 @@ import type {
   MirrorThreadCalls,
   PromotionCheck,
   PromotionRequest,
-} from '../engine/protocol/mirror-report.ts';
+} from '#engine/protocol/mirror-report.ts';
 
 type Directories = readonly { readonly path: string }[];
 

@@ -1,11 +1,11 @@
 /** The mirror thread: it copies records and metadata from other clusters (docs/decisions/0054). */
 import { parentPort, workerData } from 'node:worker_threads';
-import { assert } from '../engine/base/assert.ts';
-import { systemClock } from '../engine/io/clock.ts';
-import { createLogger } from '../engine/io/logger.ts';
-import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
-import type { MirrorCommand } from '../engine/threads/mirror-task.ts';
-import type { RemoteReport, RemoteTask } from '../engine/threads/remote-task.ts';
+import { assert } from '#engine/base/assert.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { createLogger } from '#engine/io/logger.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import type { MirrorCommand } from '#engine/threads/mirror-task.ts';
+import type { RemoteReport, RemoteTask } from '#engine/threads/remote-task.ts';
 import { Mirrors } from '../mirror/mirrors.ts';
 import { openMetricsChannel } from './metrics-channel.ts';
 import { serveShard } from './mirror-channel.ts';

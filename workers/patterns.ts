@@ -1,4 +1,4 @@
-import { type Patterns, patternLimits } from '../engine/base/patterns.ts';
+import { type Patterns, patternLimits } from '#engine/base/patterns.ts';
 
 export interface PatternTask {
   readonly patterns: readonly string[];

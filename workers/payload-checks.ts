@@ -1,18 +1,18 @@
-import { payloadLimits } from '../engine/base/payload-limits.ts';
-import { SchemaIds, type SchemaName } from '../engine/base/schema-ids.ts';
-import { runWithTimeout } from '../engine/io/time-limit.ts';
-import { rejectRecords } from '../engine/log/validation/record-errors.ts';
-import { subjectOf, unknownSchema } from '../engine/log/validation/schema-errors.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
+import { SchemaIds, type SchemaName } from '#engine/base/schema-ids.ts';
+import { runWithTimeout } from '#engine/io/time-limit.ts';
+import { rejectRecords } from '#engine/log/validation/record-errors.ts';
+import { subjectOf, unknownSchema } from '#engine/log/validation/schema-errors.ts';
 import type {
   PayloadCheck,
   RecordError,
   SchemaCheck,
   ValidationConfig,
   ValidationResult,
-} from '../engine/log/validation/validation-types.ts';
-import { errorCode } from '../engine/protocol/errors.ts';
-import { RecordCursor } from '../engine/protocol/records/record-cursor.ts';
-import { describeSchema, type RecordPart, SchemaReference } from '../engine/protocol/records/schema-reference.ts';
+} from '#engine/log/validation/validation-types.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { describeSchema, type RecordPart, SchemaReference } from '#engine/protocol/records/schema-reference.ts';
 import type { PayloadValidator } from '../gateway/payload-checks/schema-violation.ts';
 import { CompiledSchemas } from './compiled-schemas.ts';
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
-import { Link, type LinkMessage } from '../engine/remote/link.ts';
+import { Link, type LinkMessage } from '#engine/remote/link.ts';
 
 /**
  * One end of the link between a shard and the remote thread. It is opened by name, so either thread can restart

@@ -1,14 +1,14 @@
-import { parseAddresses } from '../client/addresses.ts';
-import type { ConnectSettings } from '../client/settings.ts';
-import { digests } from '../engine/io/digests.ts';
-import { kerberos } from '../engine/io/kerberos.ts';
-import { fetchToken } from '../engine/io/oauth-token.ts';
-import { parseBrokerConfig } from '../engine/metadata/config/broker-config.ts';
-import { noDynamicConfigs, resolveBroker } from '../engine/metadata/config/resolve.ts';
-import { listenerValues, protocolOf, usesTls } from '../engine/security/protocols.ts';
-import { localClients, nodeClients, ownService } from '../engine/security/sasl/node-clients.ts';
-import { textsOf, tlsSettings } from '../engine/security/tls-settings.ts';
-import type { RemoteTask } from '../engine/threads/remote-task.ts';
+import { parseAddresses } from '#client/addresses.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { digests } from '#engine/io/digests.ts';
+import { kerberos } from '#engine/io/kerberos.ts';
+import { fetchToken } from '#engine/io/oauth-token.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { listenerValues, protocolOf, usesTls } from '#engine/security/protocols.ts';
+import { localClients, nodeClients, ownService } from '#engine/security/sasl/node-clients.ts';
+import { textsOf, tlsSettings } from '#engine/security/tls-settings.ts';
+import type { RemoteTask } from '#engine/threads/remote-task.ts';
 
 /** How the remote thread connects to the cluster. Throws JaasError. */
 export function remoteConnection(task: RemoteTask): ConnectSettings {
@@ -26,7 +26,7 @@ export function brokerConnection(
   const clients = nodeClients({ config, listenerName: listener, digests, fetchToken, kerberos });
   const own = ownService(resolveBroker(parseBrokerConfig(properties), noDynamicConfigs), listener);
   const tls = async () => {
-    const { loadMaterial } = await import('../engine/io/tls/load-material.ts');
+    const { loadMaterial } = await import('#engine/io/tls/load-material.ts');
     return loadMaterial(tlsSettings(textsOf(listenerValues(config, listener))));
   };
   return {

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import type { Piscina } from 'piscina';
-import { DiskError } from '../engine/base/disk.ts';
-import type { VerifySegment } from '../engine/log/scrub/verification.ts';
+import { DiskError } from '#engine/base/disk.ts';
+import type { VerifySegment } from '#engine/log/scrub/verification.ts';
 import { threadModuleUrl } from './thread-module-url.ts';
 
 const require = createRequire(import.meta.url);

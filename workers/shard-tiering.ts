@@ -1,5 +1,5 @@
-import { ShardTier, type ShardTierParts } from '../engine/shard/remote/shard-tier.ts';
-import type { ShardTask } from '../engine/shard/shard-task.ts';
+import { ShardTier, type ShardTierParts } from '#engine/shard/remote/shard-tier.ts';
+import type { ShardTask } from '#engine/shard/shard-task.ts';
 import { openRemoteLink } from './remote-channel.ts';
 
 /** Connects a shard to the remote thread. This module is loaded only if tiered storage is on. */

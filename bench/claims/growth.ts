@@ -1,10 +1,10 @@
 /** A broker joins a running cluster, takes over half of the partitions, and is then drained and removed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AlterPartitionReassignmentsResponse } from '../../engine/protocol/generated/alter-partition-reassignments-response.js';
-import type { ListPartitionReassignmentsResponse } from '../../engine/protocol/generated/list-partition-reassignments-response.js';
-import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
-import type { UnregisterBrokerResponse } from '../../engine/protocol/generated/unregister-broker-response.js';
-import { NoResponse } from '../../test/support/clients/cluster-client.ts';
+import type { AlterPartitionReassignmentsResponse } from '#engine/protocol/generated/alter-partition-reassignments-response.js';
+import type { ListPartitionReassignmentsResponse } from '#engine/protocol/generated/list-partition-reassignments-response.js';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
+import type { UnregisterBrokerResponse } from '#engine/protocol/generated/unregister-broker-response.js';
+import { NoResponse } from '#test/support/clients/cluster-client.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import { batchOf } from '../load/batches.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';

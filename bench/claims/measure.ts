@@ -1,7 +1,7 @@
 /** How each claim is measured. */
 
-import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
-import { claimsMatching } from '../../cli/millrace/bench/scenarios/claims.ts';
+import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { claimsMatching } from '#cli/millrace/bench/scenarios/claims.ts';
 import { runOnEachBroker } from '../brokers.ts';
 import { onClusters } from '../cluster/command.ts';
 import { controllerFailover, leaderFailover } from '../cluster/failover.ts';

@@ -1,10 +1,10 @@
 /** A cluster of three combined broker and controller nodes. Millrace and the peer use the same properties. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterShape } from '../../cli/millrace/cluster/layout.ts';
-import { type PreparedNode, prepareCluster } from '../../cli/millrace/cluster/prepare.ts';
-import { ClusterClient } from '../../test/support/clients/cluster-client.ts';
-import { freeRange } from '../../test/support/nodes/free-port.ts';
+import type { ClusterShape } from '#cli/millrace/cluster/layout.ts';
+import { type PreparedNode, prepareCluster } from '#cli/millrace/cluster/prepare.ts';
+import { ClusterClient } from '#test/support/clients/cluster-client.ts';
+import { freeRange } from '#test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';
 import { brokerArgs } from '../peer/apache.ts';
 import { logRoot, propertiesOf } from '../peer/node-properties.ts';

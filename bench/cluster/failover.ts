@@ -2,8 +2,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
-import type { ProduceResponse } from '../../engine/protocol/generated/produce-response.js';
+import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
+import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { batchOf } from '../load/batches.ts';
 import { produceFrames } from '../load/frames.ts';
 import { runClient } from '../load/run-client.ts';

@@ -1,7 +1,7 @@
 /** Measures a cluster's produce throughput, latency and memory, by default with three replicas and acks=all. */
-import { residentMb } from '../../cli/millrace/bench/cluster/process-stats.ts';
-import { Histogram } from '../../cli/millrace/bench/load/histogram.ts';
-import type { Workload } from '../../cli/millrace/bench/load/workload.ts';
+import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { Histogram } from '#cli/millrace/bench/load/histogram.ts';
+import type { Workload } from '#cli/millrace/bench/load/workload.ts';
 import { generatorRound } from '../generator.ts';
 import { latencyRound } from '../latency.ts';
 import type { Options } from '../options.ts';

@@ -1,9 +1,9 @@
 /** Topics with three replicas and leaders assigned round-robin. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CreateTopicsResponse } from '../../engine/protocol/generated/create-topics-response.js';
-import type { ProduceResponse } from '../../engine/protocol/generated/produce-response.js';
-import { type ClusterClient, NoResponse } from '../../test/support/clients/cluster-client.ts';
+import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
+import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { type ClusterClient, NoResponse } from '#test/support/clients/cluster-client.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { deleteTopic } from '../load/topics.ts';

@@ -1,9 +1,9 @@
 /** Record batches built before a run. */
-import { keyBytes, keyOf, textValue } from '../../cli/millrace/bench/load/payloads.ts';
-import { type CompressionCodec, compressionCodec } from '../../engine/base/codec.ts';
-import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { keyBytes, keyOf, textValue } from '#cli/millrace/bench/load/payloads.ts';
+import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 
 export interface BatchShape {
   readonly recordBytes: number;

@@ -1,10 +1,10 @@
 /** Members of classic groups. */
 
-import type { HeartbeatResponse } from '../../engine/protocol/generated/heartbeat-response.js';
-import type { JoinGroupResponse } from '../../engine/protocol/generated/join-group-response.js';
-import type { SyncGroupResponse } from '../../engine/protocol/generated/sync-group-response.js';
+import type { HeartbeatResponse } from '#engine/protocol/generated/heartbeat-response.js';
+import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
+import type { SyncGroupResponse } from '#engine/protocol/generated/sync-group-response.js';
+import { TestConnection } from '#test/support/clients/test-connection.ts';
 import { pause } from '../../operations/pause.ts';
-import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { connectAll } from './group-client.ts';
 import { waitTimeoutMs } from './waiting.ts';
 

@@ -1,6 +1,6 @@
-import { apiTable } from '../../engine/protocol/api-table.ts';
-import { encodeRequestHeader } from '../../engine/protocol/generated/request-header.js';
-import { Writer } from '../../engine/protocol/writer.ts';
+import { apiTable } from '#engine/protocol/api-table.ts';
+import { encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
+import { Writer } from '#engine/protocol/writer.ts';
 
 /** Encodes a request with its size prefix. */
 export async function encodeFrame(apiKey: number, version: number, clientId: string, body: object): Promise<Buffer> {

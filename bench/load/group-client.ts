@@ -1,9 +1,9 @@
 /** Clients of groups, and groups without members, which the benchmarks use to commit many offsets. */
 
-import type { FindCoordinatorResponse } from '../../engine/protocol/generated/find-coordinator-response.js';
-import type { OffsetCommitResponse } from '../../engine/protocol/generated/offset-commit-response.js';
+import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
+import type { OffsetCommitResponse } from '#engine/protocol/generated/offset-commit-response.js';
+import { TestConnection } from '#test/support/clients/test-connection.ts';
 import { pause } from '../../operations/pause.ts';
-import { TestConnection } from '../../test/support/clients/test-connection.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
 import { type FrameSet, firstDifference } from './frames.ts';
 import type { Topic } from './topic.ts';

@@ -1,5 +1,5 @@
 /** The axes of the load matrix, and the points that are measured. */
-import { compressionCodec } from '../../engine/base/codec.ts';
+import { compressionCodec } from '#engine/base/codec.ts';
 import type { BatchShape } from '../load/batches.ts';
 import type { Load } from '../load/load.ts';
 

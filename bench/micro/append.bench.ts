@@ -1,14 +1,14 @@
 import type { Bench } from 'tinybench';
-import { defaultLogConfig } from '../../engine/log/config.ts';
-import { OffsetIndex } from '../../engine/log/offset-index.ts';
-import { assignOffsets } from '../../engine/log/validation/assign-offsets.ts';
-import { validateBatch } from '../../engine/log/validation/validate-batch.ts';
-import { ValidationResult } from '../../engine/log/validation/validation-types.ts';
-import { setBatchBaseOffset } from '../../engine/protocol/records/batch-view.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { validationConfig } from '../../test/support/samples/validation-config.ts';
-import { logFixture, openTestLog, testBatch } from '../../test/support/worlds/log-fixture.ts';
-import { SimulatedDisk } from '../../test/support/worlds/simulated-disk.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import { OffsetIndex } from '#engine/log/offset-index.ts';
+import { assignOffsets } from '#engine/log/validation/assign-offsets.ts';
+import { validateBatch } from '#engine/log/validation/validate-batch.ts';
+import { ValidationResult } from '#engine/log/validation/validation-types.ts';
+import { setBatchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { checksum } from '#native/checksum.ts';
+import { validationConfig } from '#test/support/samples/validation-config.ts';
+import { logFixture, openTestLog, testBatch } from '#test/support/worlds/log-fixture.ts';
+import { SimulatedDisk } from '#test/support/worlds/simulated-disk.ts';
 
 /** A disk that discards all writes, so that only the log's own work is measured. */
 class DiscardingDisk extends SimulatedDisk {

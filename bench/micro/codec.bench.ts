@@ -1,9 +1,9 @@
 import type { Bench } from 'tinybench';
-import { decodeMetadataResponse, encodeMetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
-import { encodeProduceRequest } from '../../engine/protocol/generated/produce-request.js';
-import { Reader } from '../../engine/protocol/reader.ts';
-import { ProduceRequestView } from '../../engine/protocol/views/produce-request-view.ts';
-import { Writer } from '../../engine/protocol/writer.ts';
+import { decodeMetadataResponse, encodeMetadataResponse } from '#engine/protocol/generated/metadata-response.js';
+import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { ProduceRequestView } from '#engine/protocol/views/produce-request-view.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 
 const produceVersion = 13;
 const metadataVersion = 13;

@@ -1,6 +1,6 @@
 import type { Bench } from 'tinybench';
-import { compressionCodec } from '../../engine/base/codec.ts';
-import { compression, plainCompression } from '../../native-bindings/compression.ts';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { compression, plainCompression } from '#native/compression.ts';
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 const inflatedBytes = 65_536;

@@ -1,7 +1,7 @@
 import type { Bench } from 'tinybench';
-import { builtInProperties, parseBrokerConfig } from '../../engine/metadata/config/broker-config.ts';
-import { noDynamicConfigs, resolveBroker } from '../../engine/metadata/config/resolve.ts';
-import { topicConfig } from '../../engine/metadata/config/topic-config.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { topicConfig } from '#engine/metadata/config/topic-config.ts';
 
 /** Measures the cost of resolving the configuration at startup and for each topic. */
 export function register(bench: Bench): void {

@@ -1,5 +1,5 @@
 import type { Bench } from 'tinybench';
-import { builtChecksum, plainChecksum } from '../../native-bindings/checksum.ts';
+import { builtChecksum, plainChecksum } from '#native/checksum.ts';
 
 /** Measures CRC-32C on one small record and on a full batch. */
 export function register(bench: Bench): void {

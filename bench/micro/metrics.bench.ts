@@ -1,5 +1,5 @@
 import type { Bench } from 'tinybench';
-import { Metrics } from '../../engine/metrics/metrics.ts';
+import { Metrics } from '#engine/metrics/metrics.ts';
 
 const produce = 0;
 const fetch = 1;

@@ -1,14 +1,14 @@
 import type { Bench } from 'tinybench';
-import { assignOffsets } from '../../engine/log/validation/assign-offsets.ts';
-import { validateBatch } from '../../engine/log/validation/validate-batch.ts';
-import { ValidationResult } from '../../engine/log/validation/validation-types.ts';
-import { plainRecordWalk } from '../../engine/log/validation/walk-records.ts';
-import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
-import { setBatchBaseOffset } from '../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../engine/protocol/records/record-cursor.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { recordWalk } from '../../native-bindings/record-walk.ts';
-import { validationConfig } from '../../test/support/samples/validation-config.ts';
+import { assignOffsets } from '#engine/log/validation/assign-offsets.ts';
+import { validateBatch } from '#engine/log/validation/validate-batch.ts';
+import { ValidationResult } from '#engine/log/validation/validation-types.ts';
+import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { setBatchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { checksum } from '#native/checksum.ts';
+import { recordWalk } from '#native/record-walk.ts';
+import { validationConfig } from '#test/support/samples/validation-config.ts';
 
 const nowMs = 1_700_000_000_000;
 const batchHeaderBytes = 61;

@@ -1,9 +1,9 @@
 import type { Bench } from 'tinybench';
-import { ringLimitsFor } from '../../engine/base/limits.ts';
-import { Arena, arenaClass } from '../../engine/ring/arena.ts';
-import { descriptorWord } from '../../engine/ring/layout.ts';
-import { PeerSender } from '../../engine/ring/peer-sender.ts';
-import { createRing, RingConsumer, RingProducer } from '../../engine/ring/ring.ts';
+import { ringLimitsFor } from '#engine/base/limits.ts';
+import { Arena, arenaClass } from '#engine/ring/arena.ts';
+import { descriptorWord } from '#engine/ring/layout.ts';
+import { PeerSender } from '#engine/ring/peer-sender.ts';
+import { createRing, RingConsumer, RingProducer } from '#engine/ring/ring.ts';
 
 /** Measures a batch's round trip to the shard that owns its partition, excluding the wake-up. */
 export function register(bench: Bench): void {

@@ -1,5 +1,5 @@
-import { type Client, connect } from '../../client/client.ts';
-import { InProcessCli } from '../../test/support/clients/in-process-cli.ts';
+import { type Client, connect } from '#client/client.ts';
+import { InProcessCli } from '#test/support/clients/in-process-cli.ts';
 import { startBroker } from '../brokers.ts';
 import type { Options } from '../options.ts';
 

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { cpuSeconds } from '../../cli/millrace/bench/cluster/process-stats.ts';
-import { bootstrapServers } from '../../cli/millrace/cluster/layout.ts';
+import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { bootstrapServers } from '#cli/millrace/cluster/layout.ts';
 import { endWithUs } from '../children.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import type { Options } from '../options.ts';

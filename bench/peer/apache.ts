@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { apacheKafkaClasspath } from '../../test/support/apache/apache-kafka.ts';
+import { apacheKafkaClasspath } from '#test/support/apache/apache-kafka.ts';
 import { launch, type Target } from '../target.ts';
 import type { NodeFiles } from './node-properties.ts';
 

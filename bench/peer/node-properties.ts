@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../test/support/nodes/free-port.ts';
+import { freePorts } from '#test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';
 
 export interface NodeFiles {

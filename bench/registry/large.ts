@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { percentile } from '../../cli/millrace/bench/results/figures.ts';
-import { type Client, connect } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { startBrowser } from '../../test/clients/browser.ts';
-import { freePort } from '../../test/support/nodes/free-port.ts';
+import { percentile } from '#cli/millrace/bench/results/figures.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { startBrowser } from '#test/clients/browser.ts';
+import { freePort } from '#test/support/nodes/free-port.ts';
 import { startBroker, stopBrokers } from '../brokers.ts';
 import { endWithUs } from '../children.ts';
 import type { Options } from '../options.ts';

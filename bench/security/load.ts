@@ -1,9 +1,9 @@
 /** Clients that authenticate over TLS, and clients that never finish their handshake. */
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClientConnection, type ConnectionOptions } from '../../client/connection.ts';
-import type { TlsClient } from '../../engine/io/net/tls-client.ts';
-import type { SaslClients } from '../../engine/security/sasl/sasl-clients.ts';
+import { ClientConnection, type ConnectionOptions } from '#client/connection.ts';
+import type { TlsClient } from '#engine/io/net/tls-client.ts';
+import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
 
 const lookEveryMs = 2;
 

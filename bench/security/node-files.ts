@@ -1,5 +1,5 @@
-import { freePorts } from '../../test/support/nodes/free-port.ts';
-import type { TestCertificates } from '../../test/support/nodes/test-certificates.ts';
+import { freePorts } from '#test/support/nodes/free-port.ts';
+import type { TestCertificates } from '#test/support/nodes/test-certificates.ts';
 import type { Options } from '../options.ts';
 import { logRoot, type NodeFiles, writeNodeFiles } from '../peer/node-properties.ts';
 

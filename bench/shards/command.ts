@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { monitorMachine } from '../../cli/millrace/bench/cluster/host-noise.ts';
-import { reportLines } from '../../cli/millrace/bench/results/tables.ts';
+import { monitorMachine } from '#cli/millrace/bench/cluster/host-noise.ts';
+import { reportLines } from '#cli/millrace/bench/results/tables.ts';
+import { kcatPath } from '#test/support/clients/kcat.ts';
 import { pause } from '../../operations/pause.ts';
-import { kcatPath } from '../../test/support/clients/kcat.ts';
 import { exitOnSignals } from '../children.ts';
 import { canStartOurs } from '../peer/ours.ts';
 import { Progress } from '../progress.ts';

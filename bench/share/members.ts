@@ -1,12 +1,12 @@
 /** Share group members for load tests. They acknowledge the acquired ranges without decoding any records. */
-import type { KnownBroker } from '../../client/broker.ts';
-import { KnownCluster } from '../../client/cluster.ts';
-import type { ClientConnections } from '../../client/connections.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { acknowledgeTypes } from '../../client/share/acknowledgements.ts';
-import { ShareMember } from '../../client/share/member.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { AcquiredRecords } from '../../engine/protocol/generated/share-fetch-response.js';
+import type { KnownBroker } from '#client/broker.ts';
+import { KnownCluster } from '#client/cluster.ts';
+import type { ClientConnections } from '#client/connections.ts';
+import { throwIfError } from '#client/errors.ts';
+import { acknowledgeTypes } from '#client/share/acknowledgements.ts';
+import { ShareMember } from '#client/share/member.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { AcquiredRecords } from '#engine/protocol/generated/share-fetch-response.js';
 import type { Topic } from '../load/topic.ts';
 
 export interface LockLimit {

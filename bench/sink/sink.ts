@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../test/support/nodes/free-port.ts';
+import { freePort } from '#test/support/nodes/free-port.ts';
 import { endWithUs } from '../children.ts';
 import { compile } from '../compile.ts';
 import { type FrameSet, writeNumbered } from '../load/frames.ts';

@@ -1,8 +1,8 @@
 /** The soak test's group tasks. Each visit uses a new group, and every fifth member disconnects without leaving. */
-import { subscriptionBytes } from '../../client/consumer-protocol.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { acknowledgeType } from '../../engine/protocol/share-calls.ts';
+import { subscriptionBytes } from '#client/consumer-protocol.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { write } from './record-tasks.ts';
 import { expectNoError, type SoakClient } from './soak-client.ts';
 import { nodeIds } from './soak-environment.ts';

@@ -1,8 +1,8 @@
 /** The soak test's produce and consume tasks. Each is a short visit by a client that never returns. */
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { expectNoError, type PartitionLocation, RetriableFailure, type SoakClient } from './soak-client.ts';
 import { keptBeats, lastingNode } from './soak-environment.ts';
 

@@ -1,7 +1,7 @@
 /** A client of the soak. It has a name and connections of its own, and finds leaders and coordinators. */
-import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorName } from '../../engine/protocol/errors.ts';
+import type { ApiKey, RequestOf, ResponseOf } from '#client/api.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorName } from '#engine/protocol/errors.ts';
 import { type Link, lastingNode, type SoakEnvironment } from './soak-environment.ts';
 
 /** A request was rejected or got no response, as happens while a node restarts. */

@@ -1,5 +1,5 @@
 /** The cluster of a soak test: three real or simulated nodes. Both kinds get the same load and evaluation. */
-import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
+import type { ApiKey, RequestOf, ResponseOf } from '#client/api.ts';
 
 /** Node 1 is never restarted, so leaks accumulate there. */
 export const nodeIds = [1, 2, 3] as const;

@@ -4,8 +4,8 @@
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { NodeClient } from '../../test/support/clients/calls.ts';
-import { batchesBetween, untilOnlyTiered } from '../../test/support/clients/tier-calls.ts';
+import { NodeClient } from '#test/support/clients/calls.ts';
+import { batchesBetween, untilOnlyTiered } from '#test/support/clients/tier-calls.ts';
 import { batchOf } from '../load/batches.ts';
 import { fetchFrames } from '../load/frames.ts';
 import { runClient } from '../load/run-client.ts';

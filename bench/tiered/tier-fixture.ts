@@ -1,10 +1,10 @@
 /** One node that tiers into a MinIO server on the same machine. */
-import type { ObjectStore } from '../../engine/base/object-store.ts';
-import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
-import { TestConnection } from '../../test/support/clients/test-connection.ts';
-import { eagerTier } from '../../test/support/clients/tier-calls.ts';
-import { startMillrace } from '../../test/support/nodes/millrace.ts';
-import { startS3Server } from '../../test/support/nodes/s3-server.ts';
+import type { ObjectStore } from '#engine/base/object-store.ts';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
+import { TestConnection } from '#test/support/clients/test-connection.ts';
+import { eagerTier } from '#test/support/clients/tier-calls.ts';
+import { startMillrace } from '#test/support/nodes/millrace.ts';
+import { startS3Server } from '#test/support/nodes/s3-server.ts';
 import type { Options } from '../options.ts';
 
 export const shape = { recordBytes: 1000, batchBytes: 64 * 1024 };

@@ -1,7 +1,7 @@
 /** Produces at full speed, alternating between a tiered and a non-tiered topic. */
 
-import { lookUp } from '../../test/support/clients/tier-calls.ts';
-import { until } from '../../test/support/nodes/until.ts';
+import { lookUp } from '#test/support/clients/tier-calls.ts';
+import { until } from '#test/support/nodes/until.ts';
 import { batchOf } from '../load/batches.ts';
 import { produceFrames } from '../load/frames.ts';
 import { runClient } from '../load/run-client.ts';

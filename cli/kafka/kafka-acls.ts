@@ -1,9 +1,9 @@
 /** `bin/kafka-acls.sh`: shows and changes access control lists. */
 import type { Writable } from 'node:stream';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclAny } from '#engine/security/acl-codes.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { isConfirmed } from '../kit/confirm.ts';

@@ -1,12 +1,12 @@
 /** `bin/kafka-client-metrics.sh`: which metrics clients are asked to send (KIP-714). */
 
+import { alterConfigs, type ConfigChanges } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { type ConfigResource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
-import { alterConfigs, type ConfigChanges } from '../../client/alter-configs.ts';
-import type { Client } from '../../client/client.ts';
-import { type ConfigResource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,8 +1,9 @@
 /** `bin/kafka-cluster.sh`: shows the cluster ID, and lists and unregisters nodes. */
+
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, throwIfError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
 import { apiVersionsText } from '../kit/api-versions-text.ts';
 import { type Argument, type Arguments, type Program, parseProgram, type Subcommand } from '../kit/argument-parser.ts';
 import { unregisterController } from '../kit/change-voters.ts';

@@ -1,7 +1,7 @@
 /** `bin/kafka-configs.sh`: shows and changes configs. */
 
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

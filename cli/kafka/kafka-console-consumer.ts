@@ -1,7 +1,7 @@
 /** `bin/kafka-console-consumer.sh`: prints the records of topics. */
-import type { Client } from '../../client/client.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
-import type { ReaderSettings } from '../../client/reader.ts';
+import type { Client } from '#client/client.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import type { ReaderSettings } from '#client/reader.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';

@@ -1,5 +1,5 @@
 /** `bin/kafka-console-producer.sh`: writes the lines of standard input to a topic. */
-import type { ProducerRecord } from '../../client/producer.ts';
+import type { ProducerRecord } from '#client/producer.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,6 +1,6 @@
 /** `bin/kafka-console-share-consumer.sh`: prints the records of a topic as a member of a share group. */
-import type { Client } from '../../client/client.ts';
-import type { LockedRecord } from '../../client/share/locked-records.ts';
+import type { Client } from '#client/client.ts';
+import type { LockedRecord } from '#client/share/locked-records.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';

@@ -1,5 +1,5 @@
 /** `bin/kafka-consumer-perf-test.sh`: measures how fast records can be read from topics. */
-import type { RecordReader } from '../../client/reader.ts';
+import type { RecordReader } from '#client/reader.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,9 +1,10 @@
 /** `bin/kafka-delegation-tokens.sh`: creates, renews, expires and describes delegation tokens (KIP-48). */
+
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,7 +1,7 @@
 /** `bin/kafka-delete-records.sh`: deletes the oldest records of partitions. */
 
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { PartitionOffset } from '../../client/delete-records.ts';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { PartitionOffset } from '#client/delete-records.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';

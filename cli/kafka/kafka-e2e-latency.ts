@@ -1,8 +1,8 @@
 /** `bin/kafka-e2e-latency.sh`: measures the time from writing a record to reading it. */
 import { randomBytes } from 'node:crypto';
-import type { Client } from '../../client/client.ts';
-import type { ProducerRecord } from '../../client/producer.ts';
-import type { RecordReader } from '../../client/reader.ts';
+import type { Client } from '#client/client.ts';
+import type { ProducerRecord } from '#client/producer.ts';
+import type { RecordReader } from '#client/reader.ts';
 import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';

@@ -1,5 +1,5 @@
 /** `bin/kafka-features.sh`: shows the feature levels of a cluster, and changes them. */
-import { featureRow } from '../../engine/protocol/features.ts';
+import { featureRow } from '#engine/protocol/features.ts';
 import { type Argument, type Arguments, type Parsed, type Program, parseProgram } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, UsageError } from '../kit/command-error.ts';

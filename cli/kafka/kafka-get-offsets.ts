@@ -1,10 +1,10 @@
 /** `bin/kafka-get-offsets.sh`: looks up partition offsets by position or timestamp. */
 
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import type { OffsetRequest, OffsetSpec } from '#client/list-offsets.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
-import type { OffsetRequest, OffsetSpec } from '../../client/list-offsets.ts';
 import type { Command, Streams } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,9 +1,9 @@
 /** `bin/kafka-leader-election.sh`: elects leaders of partitions. */
 
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { type ElectionType, electionTypes, electLeaders } from '#client/elect-leaders.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { type ElectionType, electionTypes, electLeaders } from '../../client/elect-leaders.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';

@@ -1,8 +1,8 @@
 /** `bin/kafka-log-dirs.sh`: describes the brokers' log directories as one line of JSON. */
 
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';

@@ -1,6 +1,6 @@
 /** `bin/kafka-producer-perf-test.sh`: measures how fast records can be written to a topic. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Producer } from '../../client/producer.ts';
+import type { Producer } from '#client/producer.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';

@@ -1,7 +1,7 @@
 /** `bin/kafka-reassign-partitions.sh`: moves partitions to other brokers or log directories. */
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { listReassignments } from '../../client/reassignments.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { listReassignments } from '#client/reassignments.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

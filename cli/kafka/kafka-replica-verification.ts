@@ -1,7 +1,7 @@
 /** `bin/kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */
-import type { Client } from '../../client/client.ts';
-import type { OffsetSpec } from '../../client/list-offsets.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { namePattern } from '../kit/name-pattern.ts';

@@ -1,5 +1,5 @@
 /** `bin/kafka-share-consumer-perf-test.sh`: measures how fast a share group reads and accepts records. */
-import type { ShareConsumer } from '../../client/share/consumer.ts';
+import type { ShareConsumer } from '#client/share/consumer.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,6 +1,6 @@
 /** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes their start offsets. */
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';

@@ -1,5 +1,5 @@
 /** `bin/kafka-topics.sh`: creates, deletes, describes and lists topics. */
-import { KafkaError, NoResponse } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { Command } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

@@ -1,10 +1,10 @@
 /** `bin/kafka-transactions.sh`: inspects transactions and producers, and aborts hanging transactions. */
 
 import type { Writable } from 'node:stream';
-import type { Client } from '../../client/client.ts';
-import type { KafkaError } from '../../client/errors.ts';
-import { defaultSettings } from '../../client/settings.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import type { KafkaError } from '#client/errors.ts';
+import { defaultSettings } from '#client/settings.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { abort } from '../../operations/transactions/abort.ts';
 import {
   coordinatorOfTransaction,

@@ -1,7 +1,7 @@
 /** `bin/kafka-verifiable-consumer.sh`: consumes a topic as a group member and prints every event as JSON. */
-import { partitionName } from '../../client/call-leaders.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
-import type { RecordReader } from '../../client/reader.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import type { RecordReader } from '#client/reader.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';

@@ -1,8 +1,8 @@
 /** `bin/kafka-verifiable-producer.sh`: produces increasing numbers and prints the acknowledgements as JSON. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { KafkaError } from '#client/errors.ts';
+import type { Producer } from '#client/producer.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError } from '../../client/errors.ts';
-import type { Producer } from '../../client/producer.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';

@@ -1,6 +1,6 @@
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
-import { type ApiRow, apiKey, apiRow, apiTable } from '../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
+import { type ApiRow, apiKey, apiRow, apiTable } from '#engine/protocol/api-table.ts';
 import { thrownText } from './exception-text.ts';
 import { kafkaVersion } from './option-program.ts';
 

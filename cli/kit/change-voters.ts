@@ -1,17 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, throwIfError } from '../../client/errors.ts';
-import { listenerName, parseEndpoints } from '../../engine/metadata/config/listeners.ts';
-import { ConfigError } from '../../engine/metadata/config/types.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { isUuid } from '../../engine/protocol/uuid.ts';
-import {
-  decodeMetaProperties,
-  MetaPropertiesError,
-  metaPropertiesFileName,
-} from '../../engine/quorum/meta-properties.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { listenerName, parseEndpoints } from '#engine/metadata/config/listeners.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { isUuid } from '#engine/protocol/uuid.ts';
+import { decodeMetaProperties, MetaPropertiesError, metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import { CommandError } from './command-error.ts';
 import { endpointText } from './endpoint-text.ts';
 

@@ -1,10 +1,11 @@
 /** Translates Apache Kafka's producer and consumer properties into settings for `client/`. */
+
+import type { AssignorName } from '#client/assignors.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import type { ProducerSettings } from '#client/producer.ts';
+import type { ReaderSettings } from '#client/reader.ts';
+import type { ShareConsumerSettings } from '#client/share/consumer.ts';
 import type { compressionCodec } from '#engine/base/codec.ts';
-import type { AssignorName } from '../../client/assignors.ts';
-import type { OffsetSpec } from '../../client/list-offsets.ts';
-import type { ProducerSettings } from '../../client/producer.ts';
-import type { ReaderSettings } from '../../client/reader.ts';
-import type { ShareConsumerSettings } from '../../client/share/consumer.ts';
 import { CommandError } from './command-error.ts';
 import { durationMs } from './duration.ts';
 import { booleanProperty, choiceProperty, integerProperty, type PropertyValues } from './property-values.ts';

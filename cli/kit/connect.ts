@@ -1,11 +1,11 @@
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, connect } from '../../client/client.ts';
-import { connectSettings, jaasOf } from '../../client/client-properties.ts';
-import { NoResponse } from '../../client/errors.ts';
-import { type ConnectSettings, defaultSettings } from '../../client/settings.ts';
-import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
-import { ConfigError } from '../../engine/metadata/config/types.ts';
+import { type Client, connect } from '#client/client.ts';
+import { connectSettings, jaasOf } from '#client/client-properties.ts';
+import { NoResponse } from '#client/errors.ts';
+import { type ConnectSettings, defaultSettings } from '#client/settings.ts';
+import { KeyStoreError } from '#engine/io/tls/store-error.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
 

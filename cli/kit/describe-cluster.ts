@@ -1,7 +1,7 @@
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { DescribeClusterResponse } from '../../engine/protocol/generated/describe-cluster-response.js';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
 import type { Servers } from './connect.ts';
 
 /** The DescribeCluster endpoint types (KIP-919). */

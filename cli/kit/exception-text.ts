@@ -1,7 +1,7 @@
 /** Formats errors as Apache Kafka's commands do, with the Java class names that scripts look for. */
 
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode, errorMessage, errorName } from '#engine/protocol/errors.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
 
 /** Exception names that cannot be derived from the error name. */
 const irregular: Readonly<Record<number, string>> = {

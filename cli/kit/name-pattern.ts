@@ -1,7 +1,7 @@
+import type { NamePattern } from '#client/reader.ts';
 import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '#engine/base/java-pattern/nodes.ts';
 import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
-import type { NamePattern } from '../../client/reader.ts';
 import { CommandError } from './command-error.ts';
 
 /**

@@ -3,7 +3,7 @@ import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { batchCodec, magicV2 } from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { type LegacyRecord, readLegacyRecords } from '#engine/protocol/records/upgrade-legacy-batch.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { compression } from '#native/compression.ts';
 import type { StoredBatch } from './stored-batches.ts';
 
 /** The decompressed size limit of a batch, higher than any broker's. */

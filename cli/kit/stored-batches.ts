@@ -1,7 +1,7 @@
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
 import { batchMagic, batchSizeBytes, magicV2 } from '#engine/protocol/records/batch-view.ts';
 import { oldBatchLayout, storedCrc, storedSum, uncheckedBytes } from '#engine/protocol/records/old-batches.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { CommandError } from './command-error.ts';
 import type { FileWindow } from './file-window.ts';
 

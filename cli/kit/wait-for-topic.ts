@@ -1,10 +1,10 @@
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
 
 const pauseMs = 200;
 

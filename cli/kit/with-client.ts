@@ -1,5 +1,5 @@
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from './command-error.ts';
 import { type ConnectOptions, connectTo, type Servers } from './connect.ts';
 import { thrownText } from './exception-text.ts';

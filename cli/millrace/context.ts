@@ -1,8 +1,8 @@
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
-import { PatternEffortError } from '../../engine/base/java-pattern/run.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
 import type { Streams } from '../kit/command.ts';
 import { CommandError, SettingsError } from '../kit/command-error.ts';
 import { connectTo } from '../kit/connect.ts';

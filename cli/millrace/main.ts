@@ -1,7 +1,7 @@
 /** `millrace COMMAND`: the interactive CLI. Apache Kafka's commands are provided separately, for scripts. */
 import { Command as Commander, CommanderError, Option } from 'commander';
+import { buildCommit } from '#engine/io/build-commit.ts';
 import manifest from '#package.json' with { type: 'json' };
-import { buildCommit } from '../../engine/io/build-commit.ts';
 import type { Command } from '../kit/command.ts';
 import { addBackup } from './commands/backup.ts';
 import { addBalance } from './commands/balance.ts';

@@ -1,8 +1,8 @@
 /** Buffers a partition's unsent acknowledgements, and encodes them for a request. */
 
-import { truncateErrorMessage } from '../../engine/protocol/dead-letter-headers.ts';
-import type { AcknowledgementBatch } from '../../engine/protocol/generated/share-acknowledge-request.js';
-import type { Init } from '../../engine/protocol/types.ts';
+import { truncateErrorMessage } from '#engine/protocol/dead-letter-headers.ts';
+import type { AcknowledgementBatch } from '#engine/protocol/generated/share-acknowledge-request.js';
+import type { Init } from '#engine/protocol/types.ts';
 
 /** A gap is an acquired offset without a record, such as a transaction marker or a compacted record. */
 export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;

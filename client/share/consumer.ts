@@ -1,5 +1,5 @@
-import { Fifo } from '../../engine/base/fifo.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { Fifo } from '#engine/base/fifo.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Attempts } from '../attempts.ts';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';

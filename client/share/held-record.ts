@@ -1,4 +1,4 @@
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { partitionName } from '../call-leaders.ts';
 import { KafkaError } from '../errors.ts';
 import type { ConsumerRecord } from '../read-records.ts';

@@ -1,5 +1,5 @@
 /** The acquired records in one partition of a ShareFetch response. */
-import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
+import type { PartitionData } from '#engine/protocol/generated/share-fetch-response.js';
 import { partitionName } from '../call-leaders.ts';
 import type { TopicPartition } from '../cluster.ts';
 import { type ConsumerRecord, type NamedHeader, readRecords, type TimestampType } from '../read-records.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ShareGroupHeartbeatResponse } from '../../engine/protocol/generated/share-group-heartbeat-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
 import type { KnownCluster, TopicPartition } from '../cluster.ts';
 import { KafkaError, NoResponse, throwIfError } from '../errors.ts';
 import { sleep } from '../timers.ts';

@@ -1,4 +1,4 @@
-import { Fifo } from '../../engine/base/fifo.ts';
+import { Fifo } from '#engine/base/fifo.ts';
 import { monotonicMs, setImmediate } from '../timers.ts';
 import type { HeldRecord, RecordOutcome } from './held-record.ts';
 

@@ -1,6 +1,6 @@
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { PartitionData } from '../../engine/protocol/generated/share-fetch-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { PartitionData } from '#engine/protocol/generated/share-fetch-response.js';
 import type { KnownBroker } from '../broker.ts';
 import { partitionName } from '../call-leaders.ts';
 import { KafkaError, throwIfError } from '../errors.ts';

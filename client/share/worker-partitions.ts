@@ -1,4 +1,4 @@
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Attempts } from '../attempts.ts';
 import type { KnownCluster } from '../cluster.ts';
 import { isRetriable } from '../with-retries.ts';

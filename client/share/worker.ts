@@ -1,4 +1,4 @@
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { KnownCluster } from '../cluster.ts';
 import type { ClientConnections } from '../connections.ts';
 import { KafkaError, NoResponse } from '../errors.ts';

@@ -1,4 +1,4 @@
-import type { HeldRecord } from '../../client/share/held-record.ts';
+import type { HeldRecord } from '#client/share/held-record.ts';
 import type { Job } from '../job-types.ts';
 
 const decoder = new TextDecoder();

@@ -4,14 +4,14 @@
  */
 
 import { createHash } from 'node:crypto';
-import { alterConfigs } from '../../client/alter-configs.ts';
-import type { Client } from '../../client/client.ts';
-import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { outageAfterMs } from '../../client/share/worker-partitions.ts';
-import { monotonicMs, sleep } from '../../client/timers.ts';
-import { backOff, isRetriable, withRetries } from '../../client/with-retries.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { outageAfterMs } from '#client/share/worker-partitions.ts';
+import { monotonicMs, sleep } from '#client/timers.ts';
+import { backOff, isRetriable, withRetries } from '#client/with-retries.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 const resetKey = 'share.auto.offset.reset';
 const backoffKey = 'millrace.share.retry.backoff.ms';

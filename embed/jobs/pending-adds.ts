@@ -1,5 +1,5 @@
-import { NoResponse } from '../../client/errors.ts';
-import { clearTimeout, monotonicMs, setTimeout } from '../../client/timers.ts';
+import { NoResponse } from '#client/errors.ts';
+import { clearTimeout, monotonicMs, setTimeout } from '#client/timers.ts';
 import type { AddedJob } from '../job-types.ts';
 
 /** Calls within the same millisecond share a timer, because creating one costs nearly as much as adding a job. */

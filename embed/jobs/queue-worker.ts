@@ -1,7 +1,7 @@
-import type { Client } from '../../client/client.ts';
-import type { HeldRecord, RecordOutcome } from '../../client/share/held-record.ts';
-import type { ShareWorker } from '../../client/share/worker.ts';
-import { clearTimeout, setTimeout } from '../../client/timers.ts';
+import type { Client } from '#client/client.ts';
+import type { HeldRecord, RecordOutcome } from '#client/share/held-record.ts';
+import type { ShareWorker } from '#client/share/worker.ts';
+import { clearTimeout, setTimeout } from '#client/timers.ts';
 import { onClockAdvance } from '../advanced-clocks.ts';
 import type { Job, JobCodec, JobWorker, WorkOptions } from '../job-types.ts';
 import { UnrecoverableError } from '../unrecoverable-error.ts';

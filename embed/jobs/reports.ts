@@ -1,7 +1,7 @@
 /** A queue's default failure reporting. */
 import { inspect, types } from 'node:util';
-import { KafkaError } from '../../client/errors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Job } from '../job-types.ts';
 
 type Attempt = Pick<Job, 'partition' | 'offset' | 'deliveryCount'>;

@@ -1,11 +1,11 @@
-import type { Client } from '../../client/client.ts';
-import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
-import type { Producer } from '../../client/producer.ts';
-import { didYouMean } from '../../engine/base/similar-word.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { delayHeader } from '../../engine/protocol/delay-headers.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { Producer } from '#client/producer.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { delayHeader } from '#engine/protocol/delay-headers.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { clusterTimeMs } from '../advanced-clocks.ts';
 import { requireKnownNames } from '../check-options.ts';
 import type {

@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
-import { isPortable } from '../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import { errnoOf } from './disk/errors.ts';
 import { type FileLock, lockFile, lockHolder } from './file-lock.ts';
 

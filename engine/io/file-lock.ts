@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import type { DatabaseSync } from 'node:sqlite';
-import { isPortable } from '../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import { errnoOf } from './disk/errors.ts';
 
 export interface FileLock {

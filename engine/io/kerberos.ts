@@ -7,7 +7,7 @@ import {
   type KerberosOperation,
   type KerberosOutputs,
   kerberosAddon,
-} from '../../native-bindings/kerberos.ts';
+} from '#native/kerberos.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { krb5ConfOfJavaOptions } from '../metadata/config/java-options.ts';
 import {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isPortable } from '../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import { limits } from '../base/limits.ts';
 import { errnoOf } from './disk/errors.ts';
 

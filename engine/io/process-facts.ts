@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { isPortable } from '../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import type { ProcessStats } from '../base/process-stats.ts';
 import { openFileLimit } from './open-files.ts';
 

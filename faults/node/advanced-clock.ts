@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../engine/base/clock.ts';
+import type { Clock, Timer } from '#engine/base/clock.ts';
 
 interface PendingTimer {
   readonly dueMs: number;

@@ -1,6 +1,6 @@
-import { assert } from '../../engine/base/assert.ts';
-import type { Releases, Sendable } from '../../engine/base/transport.ts';
-import type { ExchangePort } from '../../engine/broker/request.ts';
+import { assert } from '#engine/base/assert.ts';
+import type { Releases, Sendable } from '#engine/base/transport.ts';
+import type { ExchangePort } from '#engine/broker/request.ts';
 
 /** A request whose handler runs as usual, but whose response goes to `onResponse` instead of the client. */
 export class CapturedExchange implements ExchangePort {

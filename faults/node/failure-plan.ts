@@ -1,5 +1,5 @@
 /** Builds a response in which the parts of the request that match a rule fail, and the others are served. */
-import { errorCode as errorCodes, errorMessage } from '../../engine/protocol/errors.ts';
+import { errorCode as errorCodes, errorMessage } from '#engine/protocol/errors.ts';
 import { type Fields, type ItemizedShape, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { Matcher } from './matching.ts';
 

@@ -1,10 +1,10 @@
-import type { ApiHandler } from '../../engine/broker/api.ts';
-import { type Peer, Request } from '../../engine/broker/request.ts';
-import type { BrokerServices } from '../../engine/broker/services.ts';
-import type { ApiRow } from '../../engine/protocol/api-table.ts';
-import { Reader } from '../../engine/protocol/reader.ts';
-import type { MessageCodec } from '../../engine/protocol/types.ts';
-import { Writer } from '../../engine/protocol/writer.ts';
+import type { ApiHandler } from '#engine/broker/api.ts';
+import { type Peer, Request } from '#engine/broker/request.ts';
+import type { BrokerServices } from '#engine/broker/services.ts';
+import type { ApiRow } from '#engine/protocol/api-table.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import type { MessageCodec } from '#engine/protocol/types.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import type { ApiName, Fields } from '../api-shapes.ts';
 import type { FaultDirectory, StoredRule } from '../fault-directory.ts';
 import { helperClientId } from '../helper-client.ts';

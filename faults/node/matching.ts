@@ -1,5 +1,5 @@
 /** Matches a fault rule against a request and its topics, partitions and groups. */
-import { configResourceType } from '../../engine/metadata/config/codes.ts';
+import { configResourceType } from '#engine/metadata/config/codes.ts';
 import { type ApiName, canMatchBy, type Fields, indexOf, itemized, listIn } from '../api-shapes.ts';
 import type { RuleFilter } from '../rule.ts';
 

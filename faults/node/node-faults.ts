@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from '../../engine/base/clock.ts';
-import { systemClock } from '../../engine/io/clock.ts';
-import type { Shard } from '../../engine/shard/shard.ts';
-import type { ShardEnvironment } from '../../engine/shard/shard-start.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import type { Shard } from '#engine/shard/shard.ts';
+import type { ShardEnvironment } from '#engine/shard/shard-start.ts';
 import { FaultDirectory } from '../fault-directory.ts';
 import { AdvancedClock } from './advanced-clock.ts';
 import { FaultyHandler } from './faulty-handler.ts';

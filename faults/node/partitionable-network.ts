@@ -1,6 +1,6 @@
-import type { Transport, TransportEvents } from '../../engine/base/transport.ts';
-import type { SocketOptions } from '../../engine/io/net/connect.ts';
-import { type NodeNetwork, systemNetwork } from '../../engine/io/net/node-network.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import type { SocketOptions } from '#engine/io/net/connect.ts';
+import { type NodeNetwork, systemNetwork } from '#engine/io/net/node-network.ts';
 
 /** A node's connections to other nodes, some of which may be cut. All nodes of a test are on one host. */
 export class PartitionableNetwork implements NodeNetwork {

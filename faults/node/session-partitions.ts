@@ -1,5 +1,5 @@
-import type { BrokerServices } from '../../engine/broker/services.ts';
-import { reservedUuid } from '../../engine/protocol/uuid.ts';
+import type { BrokerServices } from '#engine/broker/services.ts';
+import { reservedUuid } from '#engine/protocol/uuid.ts';
 import { type ApiName, type Fields, indexOf, listIn } from '../api-shapes.ts';
 
 interface SessionEntry {

@@ -1,8 +1,8 @@
-import type { Client } from '../../client/client.ts';
-import { type ListedType, listingGaps } from '../../client/listing.ts';
-import { allows, mayOnCluster } from '../../client/permitted.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { type ListedType, listingGaps } from '#client/listing.ts';
+import { allows, mayOnCluster } from '#client/permitted.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { requiredText } from './query.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { type ObjectStore, StoreError } from '../../engine/base/object-store.ts';
-import { StoreSettingsError } from '../../engine/buckets/store-settings.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { type ObjectStore, StoreError } from '#engine/base/object-store.ts';
+import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { BackupDestination } from '../../operations/backup/destination.ts';
 import { EncryptedBackup } from '../../operations/backup/documents.ts';
 import { inParallel } from '../../operations/backup/in-parallel.ts';
@@ -72,7 +72,7 @@ class BackupList {
     const address = this.address.replace(/\/\/.*@/, '//');
     if (!address.includes('://') && !existsSync(address))
       return { address, problem: "The directory does not exist on the gateway's machine." };
-    const { openAddress, withOverrides } = await import('../../engine/buckets/open-address.ts');
+    const { openAddress, withOverrides } = await import('#engine/buckets/open-address.ts');
     const { BackupDestination } = await import('../../operations/backup/destination.ts');
     let objects: ObjectStore | undefined;
     try {

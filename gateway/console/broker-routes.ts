@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { loadRates, readLoad } from '../../client/load.ts';
-import { registeredBrokers } from '../../client/registered-brokers.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode, errorMessage } from '../../engine/protocol/errors.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { loadRates, readLoad } from '#client/load.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
 import { sumOf } from '../../operations/balance/model.ts';
 import { Surveyor } from '../../operations/balance/survey.ts';
 import type { Route } from '../http/route.ts';

@@ -1,5 +1,5 @@
-import type { Client } from '../../client/client.ts';
-import { mayOnCluster } from '../../client/permitted.ts';
+import type { Client } from '#client/client.ts';
+import { mayOnCluster } from '#client/permitted.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { ConsoleServices } from './services.ts';
 

@@ -1,9 +1,9 @@
-import type { Client } from '../../client/client.ts';
-import { mayDescribeCluster } from '../../client/permitted.ts';
-import { describeMembers } from '../../client/quorum.ts';
-import { listReassignments } from '../../client/reassignments.ts';
-import { registeredBrokers } from '../../client/registered-brokers.ts';
-import { countUnderReplicated } from '../../client/under-replicated.ts';
+import type { Client } from '#client/client.ts';
+import { mayDescribeCluster } from '#client/permitted.ts';
+import { describeMembers } from '#client/quorum.ts';
+import { listReassignments } from '#client/reassignments.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
+import { countUnderReplicated } from '#client/under-replicated.ts';
 import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';

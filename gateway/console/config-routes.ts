@@ -1,10 +1,10 @@
-import { alterConfigs } from '../../client/alter-configs.ts';
-import type { Client } from '../../client/client.ts';
-import { acceptsDeadLetters, enableKey } from '../../client/dead-letters.ts';
-import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { millraceGroupKeys } from '../../engine/metadata/config/definitions.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { acceptsDeadLetters, enableKey } from '#client/dead-letters.ts';
+import { type ConfigResource, configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { millraceGroupKeys } from '#engine/metadata/config/definitions.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../http/route.ts';
 import { mapOf, object, text } from '../http/shapes.ts';

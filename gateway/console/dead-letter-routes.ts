@@ -1,5 +1,5 @@
-import type { Client } from '../../client/client.ts';
-import { purgeDeadLetters, replayDeadLetters } from '../../client/dead-letter-replay.ts';
+import type { Client } from '#client/client.ts';
+import { purgeDeadLetters, replayDeadLetters } from '#client/dead-letter-replay.ts';
 import {
   acceptsDeadLetters,
   type ConsumedDeadLetter,
@@ -7,7 +7,7 @@ import {
   enableKey,
   listDeadLetters,
   readDeadLetter,
-} from '../../client/dead-letters.ts';
+} from '#client/dead-letters.ts';
 import { HttpError } from '../http/http-error.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { flag, integer, listOf, object, optional } from '../http/shapes.ts';

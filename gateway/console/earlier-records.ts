@@ -1,5 +1,5 @@
-import type { Client } from '../../client/client.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
+import type { Client } from '#client/client.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import type { DescribedRecord } from '../shared/readable.ts';
 import { maxScanMs, type ScanRange, scan } from './scan.ts';
 

@@ -1,5 +1,5 @@
-import { KafkaError } from '../../client/errors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '../../operations/command-error.ts';
 import { HttpError } from '../http/http-error.ts';
 

@@ -1,6 +1,6 @@
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';

@@ -1,8 +1,8 @@
-import { describeAcls } from '../../client/acls.ts';
-import type { Client } from '../../client/client.ts';
-import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Route } from '../http/route.ts';
 import { namedAcl } from '../shared/acl-names.ts';
 import type { ConsoleServices } from './services.ts';

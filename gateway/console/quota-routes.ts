@@ -1,4 +1,4 @@
-import { allQuotas, changeQuotas } from '../../client/quotas.ts';
+import { allQuotas, changeQuotas } from '#client/quotas.ts';
 import { HttpError } from '../http/http-error.ts';
 import { RawNumber } from '../http/json-text.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';

@@ -1,8 +1,8 @@
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { OffsetSpec } from '../../client/list-offsets.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 
 /** A partition's start and end offsets. */
 export interface Range {

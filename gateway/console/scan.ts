@@ -1,8 +1,8 @@
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { IsolationLevel } from '../../client/list-offsets.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { IsolationLevel } from '#client/list-offsets.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 
 /** An offset range in a partition. `end` is exclusive. */
 export interface ScanRange extends TopicPartition {

@@ -1,4 +1,4 @@
-import type { Client } from '../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import type { Payloads } from '../shared/payloads.ts';
 import type { BackupSettings } from './backups.ts';
 import type { TopicHistory } from './history/topic-history.ts';

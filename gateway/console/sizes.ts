@@ -1,8 +1,8 @@
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { mayDescribeCluster } from '../../client/permitted.ts';
-import { readTierStatus } from '../../client/tier-status.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { mayDescribeCluster } from '#client/permitted.ts';
+import { readTierStatus } from '#client/tier-status.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 
 export interface ReplicaSize {
   readonly topic: string;

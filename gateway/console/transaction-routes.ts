@@ -1,8 +1,8 @@
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { unreadableTopics } from '../../client/permitted.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { unreadableTopics } from '#client/permitted.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { abort } from '../../operations/transactions/abort.ts';
 import { describeTransaction, terminateTransaction } from '../../operations/transactions/coordinated.ts';
 import { hangingAmong } from '../../operations/transactions/find-hanging.ts';

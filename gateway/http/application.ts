@@ -1,5 +1,5 @@
 import { Hono } from 'hono';
-import { normalizeAddress } from '../../engine/base/host-address.ts';
+import { normalizeAddress } from '#engine/base/host-address.ts';
 import { Caller } from './caller.ts';
 import { BodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';

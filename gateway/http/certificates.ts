@@ -1,7 +1,7 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import type { Server } from 'node:https';
-import type { TlsMaterial, TlsSettings } from '../../engine/base/tls.ts';
-import { contextOptions } from '../../engine/io/net/tls-options.ts';
+import type { TlsMaterial, TlsSettings } from '#engine/base/tls.ts';
+import { contextOptions } from '#engine/io/net/tls-options.ts';
 
 /** Where the certificates of HTTPS servers come from. */
 export interface CertificateSource {
@@ -14,7 +14,7 @@ export function certificateSource(settings: TlsSettings): CertificateSource {
   const files = [settings.keyStore.location, settings.trustStore.location].filter((file) => file !== null);
   return {
     files: [...new Set(files)],
-    load: async () => (await import('../../engine/io/tls/load-material.ts')).loadMaterial(settings),
+    load: async () => (await import('#engine/io/tls/load-material.ts')).loadMaterial(settings),
   };
 }
 

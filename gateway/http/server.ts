@@ -2,9 +2,9 @@ import type { Server } from 'node:http';
 import { createServer, type Server as EncryptedServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
-import { isLoopback } from '../../engine/base/host-address.ts';
-import { isAllowedHost } from '../../engine/io/net/loopback.ts';
-import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
+import { isLoopback } from '#engine/base/host-address.ts';
+import { isAllowedHost } from '#engine/io/net/loopback.ts';
+import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import type { HttpHandler } from './application.ts';
 import { type CertificateSource, followCertificates, httpsOptions } from './certificates.ts';
 

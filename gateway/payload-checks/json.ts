@@ -1,4 +1,4 @@
-import { payloadLimits } from '../../engine/base/payload-limits.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readJsonText } from '../http/json-text.ts';
 import { valueCheck } from '../registry/json/value-misfits.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
-import { payloadLimits } from '../../engine/base/payload-limits.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
 import type { NumberedResponse, SchemaRequest, SchemaResponse } from './schema-responses.ts';
 
 /** Requests schemas from the thread that loads them. */

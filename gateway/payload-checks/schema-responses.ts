@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
-import { payloadLimits } from '../../engine/base/payload-limits.ts';
-import type { SchemaName } from '../../engine/base/schema-ids.ts';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
+import type { SchemaName } from '#engine/base/schema-ids.ts';
 import { digestOf } from '../registry/guid.ts';
 import { type Dependency, InvalidSchema } from '../registry/schema-format.ts';
 import { dependenciesOf } from '../registry/schemas.ts';

@@ -1,10 +1,10 @@
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic } from '../../client/cluster.ts';
-import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
-import { mirrorEpochLead, mirrorNameKey } from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { mirrorEpochLead, mirrorNameKey } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 const readTimeoutMs = 10_000;
 

@@ -1,6 +1,6 @@
-import type { Client } from '../../client/client.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
-import { readStored } from '../../client/read-stored.ts';
+import type { Client } from '#client/client.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { readStored } from '#client/read-stored.ts';
 import { HttpError } from '../http/http-error.ts';
 import { RegistryState } from './state.ts';
 import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';

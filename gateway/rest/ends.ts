@@ -1,5 +1,5 @@
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
 
 /** A partition's start and end offsets. This takes two requests, because brokers reject duplicate partitions. */
 export async function offsetRangeOf(

@@ -1,5 +1,5 @@
-import { KafkaError, NoResponse } from '../../client/errors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { HttpError } from '../http/http-error.ts';
 import { MissingField } from '../http/shapes.ts';
 

@@ -6,8 +6,8 @@ import {
   aclPermission,
   aclResource,
   constantOf,
-} from '../../engine/security/acl-codes.ts';
-import type { AclContent } from '../../engine/security/acl-filter.ts';
+} from '#engine/security/acl-codes.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** Names of codes in the form of the HTTP API: TRANSACTIONAL_ID for TransactionalId. */

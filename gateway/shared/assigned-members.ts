@@ -1,6 +1,6 @@
-import { partitionName } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { GroupMemberDescription } from '../../client/groups.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { GroupMemberDescription } from '#client/groups.ts';
 
 /** Finds the member of a group that reads a partition. */
 export function assignedMembers(

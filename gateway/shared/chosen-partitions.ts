@@ -1,4 +1,4 @@
-import type { KnownPartition } from '../../client/cluster.ts';
+import type { KnownPartition } from '#client/cluster.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** The offsets of this many partitions still fit in the header or URL that a caller resumes with. */

@@ -1,10 +1,10 @@
-import type { ConsumerRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import {
   guidText,
   type RecordPart,
   SchemaReference,
   schemaHeaders,
-} from '../../engine/protocol/records/schema-reference.ts';
+} from '#engine/protocol/records/schema-reference.ts';
 import { HttpError } from '../http/http-error.ts';
 import { withPlainNumbers } from '../http/json-text.ts';
 import type { Registry } from '../registry/registry.ts';

@@ -2,15 +2,15 @@
  * LOG_ALIGNMENT: compares local logs with the source's before fetching. Records are discarded only during the initial
  * copy.
  */
-import { KafkaError } from '../../client/errors.ts';
-import { readerId } from '../../engine/base/fetch-reader.ts';
-import { restoreEpochStep } from '../../engine/base/restore.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
-import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
-import type { FailureReason } from '../../engine/protocol/mirror-report.ts';
-import { emptyBytes } from '../../engine/protocol/types.ts';
+import { KafkaError } from '#client/errors.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import type { FailureReason } from '#engine/protocol/mirror-report.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import type { FetchEnvironment, SourceConnection } from './clusters.ts';
 import { commonEnd, differAt, type EpochEnd } from './divergence.ts';
 import type { MirroredPartition } from './partition.ts';

@@ -1,11 +1,11 @@
 /** What the fetchers of a mirror need from the two clusters. */
-import type { ApiKey, RequestOf, ResponseOf } from '../../client/api.ts';
-import type { Clock } from '../../engine/base/clock.ts';
-import type { Logger } from '../../engine/base/logger.ts';
-import type { MirrorStore } from '../../engine/base/mirror-store.ts';
-import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
-import type { MirroredLogChange } from '../../engine/protocol/generated/write-txn-markers-request.js';
-import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
+import type { ApiKey, RequestOf, ResponseOf } from '#client/api.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import type { MirrorStore } from '#engine/base/mirror-store.ts';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
+import type { MirroredLogChange } from '#engine/protocol/generated/write-txn-markers-request.js';
+import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 
 /**
  * A lazily opened connection to a source broker. A response's records are valid only until the next request. All

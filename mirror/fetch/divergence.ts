@@ -1,8 +1,8 @@
 /** Finds where a mirrored log diverges from its source. Pure. */
-import type { MirroredEpoch } from '../../engine/protocol/generated/write-txn-markers-response.js';
-import * as view from '../../engine/protocol/records/batch-view.ts';
-import { StoredHeader, storedCrc } from '../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../engine/protocol/records/split-batches.ts';
+import type { MirroredEpoch } from '#engine/protocol/generated/write-txn-markers-response.js';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { StoredHeader, storedCrc } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
 
 /**
  * The source's OffsetForLeaderEpoch response: its highest epoch at or below the requested one, and that epoch's end

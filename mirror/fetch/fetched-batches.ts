@@ -1,6 +1,6 @@
-import { batchBaseOffset, batchLastOffset, batchRecordCount } from '../../engine/protocol/records/batch-view.ts';
-import { StoredHeader, storedLastOffset } from '../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../engine/protocol/records/split-batches.ts';
+import { batchBaseOffset, batchLastOffset, batchRecordCount } from '#engine/protocol/records/batch-view.ts';
+import { StoredHeader, storedLastOffset } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
 
 export interface FetchedBatches {
   readonly batches: Uint8Array;

@@ -1,12 +1,12 @@
 /** Fetches some partitions from one broker of the source. The next fetch overlaps with the append of the last one. */
-import { throwIfError } from '../../client/errors.ts';
-import { readerId } from '../../engine/base/fetch-reader.ts';
-import { pause } from '../../engine/base/pause.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { FetchResponse, PartitionData } from '../../engine/protocol/generated/fetch-response.js';
-import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
-import { emptyBytes } from '../../engine/protocol/types.ts';
+import { throwIfError } from '#client/errors.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { pause } from '#engine/base/pause.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { FetchResponse, PartitionData } from '#engine/protocol/generated/fetch-response.js';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import { type AlignmentOutcome, changeOf, type LocatedPartition, lastFetchWithNames, retryAfter } from './alignment.ts';
 import type { FetchEnvironment, SourceConnection } from './clusters.ts';
 import { committedBatches } from './fetched-batches.ts';

@@ -1,11 +1,11 @@
 /** Keeps the partitions of one mirror that this broker leads aligned and fetched. */
-import { zeroUuid } from '../../engine/base/brands.ts';
-import type { Timer } from '../../engine/base/clock.ts';
-import { deletionGraceMs, type MirrorDefinition } from '../../engine/base/mirror.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
-import type { MirroredTopicReport } from '../../engine/protocol/mirror-report.ts';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import type { Timer } from '#engine/base/clock.ts';
+import { deletionGraceMs, type MirrorDefinition } from '#engine/base/mirror.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
+import type { MirroredTopicReport } from '#engine/protocol/mirror-report.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { type AlignmentOutcome, align, type LocatedPartition, lastFetchWithNames } from './alignment.ts';
 import type { FetchEnvironment } from './clusters.ts';
 import { type FetcherOwner, type FetchRoute, MirrorFetcher } from './fetcher.ts';

@@ -1,7 +1,7 @@
 /** Finds mirrored partitions in the source's metadata. Pure. */
-import { zeroUuid } from '../../engine/base/brands.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MetadataResponse, MetadataResponseTopic } from '../../engine/protocol/generated/metadata-response.js';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MetadataResponse, MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
 import { type AlignmentOutcome, type LocatedPartition, retryAfter } from './alignment.ts';
 import type { FetchedTopic, MirroredPartition } from './partition.ts';
 

@@ -1,7 +1,7 @@
 /** The state of one mirrored partition on its leader. It does no I/O, and times are arguments. */
-import { assert } from '../../engine/base/assert.ts';
-import type { TopicId } from '../../engine/base/brands.ts';
-import type { FailureReason, PartitionFailure } from '../../engine/protocol/mirror-report.ts';
+import { assert } from '#engine/base/assert.ts';
+import type { TopicId } from '#engine/base/brands.ts';
+import type { FailureReason, PartitionFailure } from '#engine/protocol/mirror-report.ts';
 
 /** State shared by a mirrored topic's partitions. */
 export interface FetchedTopic {

@@ -1,10 +1,10 @@
-import type { MirrorDefinition } from '../../engine/base/mirror.ts';
-import { hasOwnRetention } from '../../engine/base/mirror-selection.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
+import { hasOwnRetention } from '#engine/base/mirror-selection.ts';
 import {
   type MirroredTopicReport,
   maxReportedFailures,
   type PartitionFailure,
-} from '../../engine/protocol/mirror-report.ts';
+} from '#engine/protocol/mirror-report.ts';
 import type { MirrorFetcher } from './fetcher.ts';
 import type { FetchedTopic, MirroredPartition } from './partition.ts';
 

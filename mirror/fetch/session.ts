@@ -2,8 +2,8 @@
  * A mirror's side of an incremental fetch session (KIP-227). The cost of a request depends only on the changed
  * partitions.
  */
-import type { RequestOf } from '../../client/api.ts';
-import type { apiKey } from '../../engine/protocol/api-table.ts';
+import type { RequestOf } from '#client/api.ts';
+import type { apiKey } from '#engine/protocol/api-table.ts';
 import type { LocatedPartition } from './alignment.ts';
 
 /** One membership of a partition in a session. Responses for an earlier membership are ignored. */

@@ -1,8 +1,8 @@
 /** Stores the progress and the failures of partitions, and restores them on their next leader. */
-import * as shape from '../../engine/base/json-shapes.ts';
-import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
-import { restoreEpochStep } from '../../engine/base/restore.ts';
-import { partitionFailureShape } from '../../engine/protocol/mirror-report.ts';
+import * as shape from '#engine/base/json-shapes.ts';
+import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
+import { partitionFailureShape } from '#engine/protocol/mirror-report.ts';
 import type { MirroredPartition, PartitionProgress } from './partition.ts';
 
 /** A topic that is copied again has a different start time, and a readopted one has a much higher leader epoch. */

@@ -1,6 +1,6 @@
 /** The topic configs that the fetchers use. The coordinator sets each of them explicitly. */
-import { mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { mirrorStartKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import type { FetchedTopic } from './partition.ts';
 
 const defaultDeleteRetentionMs = 86_400_000;

@@ -1,8 +1,8 @@
 /** Plans which of the source's ACLs a mirror creates and deletes locally. Pure. */
-import { aclKey } from '../../client/acls.ts';
-import { fields } from '../../engine/base/json-shapes.ts';
-import type { Selection } from '../../engine/base/mirror-selection.ts';
-import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
+import { aclKey } from '#client/acls.ts';
+import { fields } from '#engine/base/json-shapes.ts';
+import type { Selection } from '#engine/base/mirror-selection.ts';
+import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
 import {
   aclOperation,
   aclPattern,
@@ -10,8 +10,8 @@ import {
   aclResource,
   everyUser,
   wildcard,
-} from '../../engine/security/acl-codes.ts';
-import { type AclContent, aclProblem } from '../../engine/security/acl-filter.ts';
+} from '#engine/security/acl-codes.ts';
+import { type AclContent, aclProblem } from '#engine/security/acl-filter.ts';
 import { deniesWrites, fenceAcls } from './fence.ts';
 import type { Findings } from './findings.ts';
 

@@ -1,6 +1,6 @@
 /** The task that copies ACLs. */
-import { createAcls, deleteAcls, describeAcls } from '../../client/acls.ts';
-import { isSystemTopic } from '../../engine/metadata/image/states.ts';
+import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { inChunks } from '../../operations/in-chunks.ts';
 import { mirrorsOfTopics } from '../../operations/mirror/topics.ts';
 import type { AclPlanner, MirroredNames } from './acl-plan.ts';

@@ -1,9 +1,9 @@
 /** The metadata and configs of topics, in either cluster. An error about one topic does not hide the others. */
-import type { Client } from '../../client/client.ts';
-import { KafkaError, throwIfError } from '../../client/errors.ts';
-import { zeroUuid } from '../../engine/base/brands.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { MetadataResponse } from '../../engine/protocol/generated/metadata-response.js';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { DescribedValue } from './topic-configs.ts';
 
 export interface ListedTopic {

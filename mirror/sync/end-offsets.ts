@@ -1,8 +1,8 @@
 /** Checks that the source's logs have stopped growing and are fully mirrored. */
-import { isError, type Outcome, partitionName } from '../../client/call-leaders.ts';
-import type { FoundOffset, OffsetRequest } from '../../client/list-offsets.ts';
-import { mirrorNameKey } from '../../engine/base/mirror.ts';
-import { hasOwnRetention } from '../../engine/base/mirror-selection.ts';
+import { isError, type Outcome, partitionName } from '#client/call-leaders.ts';
+import type { FoundOffset, OffsetRequest } from '#client/list-offsets.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import { hasOwnRetention } from '#engine/base/mirror-selection.ts';
 import { countText } from '../../operations/count-text.ts';
 import { wantedStarts } from '../../operations/mirror/log-starts.ts';
 import { Findings } from './findings.ts';

@@ -1,13 +1,13 @@
 /** The ACLs with which a promotion stops the source's producers. They do not stop super users. */
-import { aclKey, createAcls, deleteAcls, describeAcls } from '../../client/acls.ts';
-import { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { fields } from '../../engine/base/json-shapes.ts';
-import type { ClientProperties, MirrorDefinition } from '../../engine/base/mirror.ts';
-import { anyOf } from '../../engine/base/mirror-selection.ts';
-import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { PromotionCheck } from '../../engine/protocol/mirror-report.ts';
+import { aclKey, createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
+import { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { fields } from '#engine/base/json-shapes.ts';
+import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
+import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { PromotionCheck } from '#engine/protocol/mirror-report.ts';
 import {
   aclOperation,
   aclPattern,
@@ -15,8 +15,8 @@ import {
   aclResource,
   everyUser,
   wildcard,
-} from '../../engine/security/acl-codes.ts';
-import type { AclContent } from '../../engine/security/acl-filter.ts';
+} from '#engine/security/acl-codes.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import { namesText } from '../../operations/balance/explain.ts';
 import { inChunks } from '../../operations/in-chunks.ts';
 import { listTopics } from './described-topics.ts';

@@ -1,4 +1,4 @@
-import { KafkaError } from '../../client/errors.ts';
+import { KafkaError } from '#client/errors.ts';
 
 const maxSentences = 100;
 

@@ -1,11 +1,11 @@
 /** Copies the configs of groups, which Kafka has since 4.0. */
-import { alterConfigs } from '../../client/alter-configs.ts';
-import type { Client } from '../../client/client.ts';
-import { configSource, resourceType } from '../../client/describe-configs.ts';
-import { KafkaError, throwIfError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { configSource, resourceType } from '#client/describe-configs.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
 import { inChunks } from '../../operations/in-chunks.ts';
 import { describeEach, resourcesPerRequest } from './described-topics.ts';

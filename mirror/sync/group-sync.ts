@@ -1,11 +1,11 @@
 /** The task that copies the offsets and configs of groups. */
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { anyOf } from '../../engine/base/mirror-selection.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
 import { countText } from '../../operations/count-text.ts';
 import {

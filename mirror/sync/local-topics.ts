@@ -1,19 +1,19 @@
 /** The changes that a mirror makes to the topics of this cluster. Each throws KafkaError if the controller refuses it. */
 
-import type { Client } from '../../client/client.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { backOff } from '../../client/with-retries.ts';
-import { zeroUuid } from '../../engine/base/brands.ts';
-import * as shape from '../../engine/base/json-shapes.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { backOff } from '#client/with-retries.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import * as shape from '#engine/base/json-shapes.ts';
 import {
   type MirrorDefinition,
   mirrorEpochLead,
   mirrorNameKey,
   mirrorStartKey,
   sourceTopicIdKey,
-} from '../../engine/base/mirror.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+} from '#engine/base/mirror.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListedTopic } from './described-topics.ts';
 import type { SyncContext } from './sync-context.ts';
 

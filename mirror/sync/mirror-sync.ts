@@ -1,5 +1,5 @@
 /** The coordinator of a mirror: it copies everything but records, and prepares the promotion (docs/decisions/0054). */
-import type { PromotionCheck, PromotionRequest, SyncReport, SyncTask } from '../../engine/protocol/mirror-report.ts';
+import type { PromotionCheck, PromotionRequest, SyncReport, SyncTask } from '#engine/protocol/mirror-report.ts';
 import { AclPlanner } from './acl-plan.ts';
 import { syncAcls } from './acl-sync.ts';
 import { GroupSync } from './group-sync.ts';

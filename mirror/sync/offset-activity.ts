@@ -1,5 +1,5 @@
 /** Detects standalone consumers, which commit offsets without joining their group. Pure. */
-import { partitionName } from '../../client/call-leaders.ts';
+import { partitionName } from '#client/call-leaders.ts';
 import type { PartitionPosition } from '../../operations/mirror/group-positions.ts';
 
 /** With the default quiet period, this outlasts the default `auto.commit.interval.ms`. */

@@ -1,9 +1,9 @@
 /** Which of a group's offsets are written here, and with what values. Pure. */
-import { partitionName } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import * as shape from '../../engine/base/json-shapes.ts';
-import { truncatedOffsetMetadata } from '../../engine/base/mirror.ts';
-import type { MirrorStore, MirrorTable } from '../../engine/base/mirror-store.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import * as shape from '#engine/base/json-shapes.ts';
+import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
+import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
 import type { PartitionPosition } from '../../operations/mirror/group-positions.ts';
 
 export interface LogBounds {

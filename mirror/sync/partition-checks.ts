@@ -1,8 +1,8 @@
 /** Compares the leader epochs and replicas of a mirror's topics with the source's. */
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { mirrorEpochLead, sourceEpochKey } from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { mirrorEpochLead, sourceEpochKey } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { namesText } from '../../operations/balance/explain.ts';
 import { type ListedTopic, listTopics } from './described-topics.ts';
 import type { Findings } from './findings.ts';

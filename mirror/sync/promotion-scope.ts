@@ -1,6 +1,6 @@
 /** What a promotion must prove. Pure. */
-import { anyOf, type Selection } from '../../engine/base/mirror-selection.ts';
-import type { PromotionRequest } from '../../engine/protocol/mirror-report.ts';
+import { anyOf, type Selection } from '#engine/base/mirror-selection.ts';
+import type { PromotionRequest } from '#engine/protocol/mirror-report.ts';
 import type { FindingSubject } from './findings.ts';
 
 export class PromotionScope {

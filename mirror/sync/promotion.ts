@@ -1,6 +1,6 @@
 /** Verifies that a promotion would lose nothing, and copies what is left. */
 
-import type { PromotionCheck, PromotionRequest, SyncTask } from '../../engine/protocol/mirror-report.ts';
+import type { PromotionCheck, PromotionRequest, SyncTask } from '#engine/protocol/mirror-report.ts';
 import { sourceGaps } from '../../operations/mirror/source-gaps.ts';
 import { pause } from '../../operations/pause.ts';
 import { EndOffsets } from './end-offsets.ts';

@@ -2,8 +2,8 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Shape, ShapeError } from '../../engine/base/json-shapes.ts';
-import type { ClientProperties } from '../../engine/base/mirror.ts';
+import { type Shape, ShapeError } from '#engine/base/json-shapes.ts';
+import type { ClientProperties } from '#engine/base/mirror.ts';
 import { registryTokenKey, registryUserKey, tlsMaterialOf } from './source-connection.ts';
 
 /** Enough for a list of 200,000 subjects. */

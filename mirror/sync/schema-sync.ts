@@ -2,7 +2,7 @@
  * The task that copies schemas. It writes directly to the schema topic with the gateways' single-writer protocol, so it
  * needs no gateway on this node and can coexist with running ones.
  */
-import { mirrorNameKey } from '../../engine/base/mirror.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { KafkaSchemaLog } from '../../gateway/registry/schema-log.ts';
 import { RegistryState } from '../../gateway/registry/state.ts';
 import { encodeRecord, type StoredRecord } from '../../gateway/registry/stored-records.ts';

@@ -1,11 +1,11 @@
 /** How brokers connect to the source of a mirror. */
-import { connectSettings, jaasOf, timeoutKeys } from '../../client/client-properties.ts';
-import type { ConnectSettings } from '../../client/settings.ts';
-import type { ClientProperties } from '../../engine/base/mirror.ts';
-import { loadMaterial } from '../../engine/io/tls/load-material.ts';
-import { KeyStoreError } from '../../engine/io/tls/store-error.ts';
-import { ConfigError } from '../../engine/metadata/config/types.ts';
-import { tlsSettings } from '../../engine/security/tls-settings.ts';
+import { connectSettings, jaasOf, timeoutKeys } from '#client/client-properties.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import type { ClientProperties } from '#engine/base/mirror.ts';
+import { loadMaterial } from '#engine/io/tls/load-material.ts';
+import { KeyStoreError } from '#engine/io/tls/store-error.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { tlsSettings } from '#engine/security/tls-settings.ts';
 
 /** `USER:PASSWORD` and a bearer token for the source's schema registry, as Confluent's clients name them. */
 export const registryUserKey = 'schema.registry.basic.auth.user.info';

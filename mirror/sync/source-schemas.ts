@@ -1,5 +1,5 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
-import * as shape from '../../engine/base/json-shapes.ts';
+import * as shape from '#engine/base/json-shapes.ts';
 import { decodeRecord } from '../../gateway/registry/stored-records.ts';
 import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '../../gateway/registry/subjects.ts';
 import type { Config, SchemaVersion } from '../../gateway/registry/types.ts';

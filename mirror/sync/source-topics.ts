@@ -1,10 +1,10 @@
 /** The source's topics, and whether they are still those that the mirror has copied. */
-import { isError } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { sourceTopicIdKey } from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { sourceTopicIdKey } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { type ListedCluster, type ListedTopic, listTopics } from './described-topics.ts';
 import type { Findings } from './findings.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';

@@ -1,11 +1,11 @@
 /** State shared by the coordinator's tasks. */
 
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { Logger } from '../../engine/base/logger.ts';
-import { type ClientProperties, type MirrorDefinition, mirrorNameKey } from '../../engine/base/mirror.ts';
-import type { MirrorStore } from '../../engine/base/mirror-store.ts';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { type ClientProperties, type MirrorDefinition, mirrorNameKey } from '#engine/base/mirror.ts';
+import type { MirrorStore } from '#engine/base/mirror-store.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import type { Findings } from './findings.ts';
 import { topicSelection } from './selection.ts';
 

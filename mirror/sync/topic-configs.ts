@@ -1,9 +1,9 @@
 /** Derives a mirrored topic's configs from the source topic's. Pure. */
-import { configSource } from '../../client/describe-configs.ts';
-import { type ConfigExclusions, configExclusion, copiesConfig } from '../../engine/base/mirror-selection.ts';
-import { topicKeys } from '../../engine/metadata/config/definitions.ts';
-import { ConfigError } from '../../engine/metadata/config/types.ts';
-import { parseValue } from '../../engine/metadata/config/values.ts';
+import { configSource } from '#client/describe-configs.ts';
+import { type ConfigExclusions, configExclusion, copiesConfig } from '#engine/base/mirror-selection.ts';
+import { topicKeys } from '#engine/metadata/config/definitions.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { parseValue } from '#engine/metadata/config/values.ts';
 
 /** An entry of a DescribeConfigs response. */
 export interface DescribedValue {

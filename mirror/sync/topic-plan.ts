@@ -1,6 +1,6 @@
 /** Decides what to do with a source topic that matches the mirror's patterns but is not mirrored yet. Pure. */
-import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
-import { restoreKey } from '../../engine/base/restore.ts';
+import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
+import { restoreKey } from '#engine/base/restore.ts';
 import { configValue, type ListedTopic } from './described-topics.ts';
 import type { DescribedValue } from './topic-configs.ts';
 

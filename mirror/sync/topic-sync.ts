@@ -1,12 +1,12 @@
 /** The task that creates a mirror's topics, and keeps their partition counts and configs in sync with the source. */
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { describeMirrors } from '../../client/mirrors.ts';
-import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from '../../engine/base/mirror.ts';
-import { restoreKey } from '../../engine/base/restore.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MirroredTopic } from '../../engine/threads/mirror-task.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { describeMirrors } from '#client/mirrors.ts';
+import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
 import { countText } from '../../operations/count-text.ts';
 import { inChunks } from '../../operations/in-chunks.ts';

@@ -1,9 +1,9 @@
 /** Accounts for the topics that a mirror selects or has copied, but does not follow at present. */
 
-import { isError } from '../../client/call-leaders.ts';
-import { deniedTopics } from '../../client/listing.ts';
-import { deletionGraceMs, type MirrorDefinition, mirrorNameKey } from '../../engine/base/mirror.ts';
-import { anyOf } from '../../engine/base/mirror-selection.ts';
+import { isError } from '#client/call-leaders.ts';
+import { deniedTopics } from '#client/listing.ts';
+import { deletionGraceMs, type MirrorDefinition, mirrorNameKey } from '#engine/base/mirror.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
 import { namesText } from '../../operations/balance/explain.ts';
 import { recordsAfterCutover } from '../../operations/mirror/cutover-offsets.ts';
 import type { ListedTopic } from './described-topics.ts';

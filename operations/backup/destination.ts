@@ -8,11 +8,11 @@
  *     locks/NAME      running commands, and the checkpoints of unfinished backups
  */
 
-import type { Shape } from '../../engine/base/json-shapes.ts';
-import { listAll, type ObjectStore, readAll, StoreError } from '../../engine/base/object-store.ts';
-import type { SegmentStore, StoredSegment } from '../../engine/base/segment-store.ts';
-import { AivenLayout } from '../../engine/buckets/aiven/aiven-layout.ts';
-import { EncryptedStore } from '../../engine/buckets/encrypted-store.ts';
+import type { Shape } from '#engine/base/json-shapes.ts';
+import { listAll, type ObjectStore, readAll, StoreError } from '#engine/base/object-store.ts';
+import type { SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
+import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
+import { EncryptedStore } from '#engine/buckets/encrypted-store.ts';
 import {
   DamagedBackup,
   decodeDocument,

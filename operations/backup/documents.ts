@@ -4,8 +4,8 @@
  */
 import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Shape, ShapeError } from '../../engine/base/json-shapes.ts';
-import { keyIdIn } from '../../engine/buckets/encrypted-store.ts';
+import { type Shape, ShapeError } from '#engine/base/json-shapes.ts';
+import { keyIdIn } from '#engine/buckets/encrypted-store.ts';
 import { CommandError } from '../command-error.ts';
 
 const formatVersion = 1;

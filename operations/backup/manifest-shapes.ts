@@ -1,5 +1,5 @@
 /** Validates a backup's objects. Names used in object keys have strict formats. */
-import type { EntityLimits } from '../../client/quotas.ts';
+import type { EntityLimits } from '#client/quotas.ts';
 import {
   fields,
   flag,
@@ -13,9 +13,9 @@ import {
   ruled,
   text,
   whole,
-} from '../../engine/base/json-shapes.ts';
-import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
-import type { AclContent } from '../../engine/security/acl-filter.ts';
+} from '#engine/base/json-shapes.ts';
+import type { SegmentEpoch } from '#engine/base/segment-store.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import type * as format from './manifest.ts';
 
 export const backupIdPattern = /^\d{8}T\d{9}Z-[0-9a-f]{6}$/;

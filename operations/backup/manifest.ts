@@ -2,9 +2,9 @@
  * The backup format. The manifest is small, because each topic's segments, the groups and the ACLs are separate parts.
  * Parts are named by their SHA-256, so backups share the unchanged ones.
  */
-import type { EntityLimits } from '../../client/quotas.ts';
-import type { SegmentEpoch } from '../../engine/base/segment-store.ts';
-import type { AclContent } from '../../engine/security/acl-filter.ts';
+import type { EntityLimits } from '#client/quotas.ts';
+import type { SegmentEpoch } from '#engine/base/segment-store.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 
 export interface Manifest {
   /** `20261225T211300123Z-1a2b3c`: ids sort by time. */

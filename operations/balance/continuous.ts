@@ -1,7 +1,8 @@
 /** Keeps a cluster balanced, without moving partitions for peaks and noise. */
+
+import { partitionName } from '#client/call-leaders.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorName } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/call-leaders.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { unmetGoals } from './explain.ts';
 import { type BalancePlan, measures, sumOf, type TrafficRates, type WeighedCluster } from './model.ts';

@@ -1,5 +1,5 @@
 /** Formats plans for the operator. */
-import { partitionName } from '../../client/call-leaders.ts';
+import { partitionName } from '#client/call-leaders.ts';
 import { countText } from '../count-text.ts';
 import { sizeText } from '../size-text.ts';
 import {

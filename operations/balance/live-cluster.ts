@@ -1,12 +1,12 @@
 /** Implements `ReassignableCluster` over the Kafka protocol. */
 import assert from 'node:assert/strict';
+import { byTopic, isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { alterReassignments, listReassignments, type RejectedReassignment } from '#client/reassignments.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { byTopic, isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { alterReassignments, listReassignments, type RejectedReassignment } from '../../client/reassignments.ts';
 import { LeaseDenied, type WithLease } from '../lease/cluster-lease.ts';
 import type { Lease } from '../lease/lease.ts';
 import { pause } from '../pause.ts';

@@ -3,12 +3,13 @@
  * without touching an operator's settings. The rate is a cluster-wide default, which can be removed while a broker is
  * down.
  */
+
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { configSource, describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { throwIfError } from '../../client/errors.ts';
 import { throttledLists as lists, throttledRates as rateKeys } from '../throttle-configs.ts';
 import { addingBrokers, type PlannedReassignment } from './model.ts';
 import { readTopicSettings } from './survey.ts';

@@ -1,5 +1,5 @@
 /** The planner's input and output types. */
-import type { TopicPartition } from '../../client/cluster.ts';
+import type { TopicPartition } from '#client/cluster.ts';
 
 export interface BalancedBroker {
   readonly id: number;

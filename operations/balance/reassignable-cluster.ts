@@ -1,6 +1,6 @@
 /** The cluster and clock that a run uses, implemented over the Kafka protocol or by a simulation. */
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { OngoingReassignment, RejectedReassignment } from '../../client/reassignments.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { OngoingReassignment, RejectedReassignment } from '#client/reassignments.ts';
 import type { PlannedReassignment, ReplicaPlacement, WeighedCluster } from './model.ts';
 
 /** A snapshot of a cluster during reassignments. Maps and sets are keyed by `topic-partition`. */

@@ -1,5 +1,5 @@
 /** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
-import { partitionName } from '../../client/call-leaders.ts';
+import { partitionName } from '#client/call-leaders.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';
 import { LeaseLost } from '../lease/lease.ts';

@@ -1,6 +1,6 @@
 /** Reassignments that an operator has chosen, with the throttle and the health checks of a planned run. */
-import { partitionName } from '../../client/call-leaders.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
 import { CommandError } from '../command-error.ts';
 import { sizeText } from '../size-text.ts';
 import { addingBrokers, isSameOrder, type PlannedReassignment, type WeighedCluster } from './model.ts';

@@ -1,11 +1,12 @@
 /** Reads the cluster's state over the Kafka protocol. All calls throw KafkaError or NoResponse. */
+
+import { byTopic, isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { byTopic, isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { throwIfError } from '../../client/errors.ts';
 import { type BalancedBroker, type ReplicaPlacement, sumOf } from './model.ts';
 
 /** A short timeout, because the broker may have just failed. */

@@ -1,8 +1,8 @@
 /** Measures partitions' bytes in and out. */
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { groupOffsets } from '../../client/groups.ts';
-import { loadRates, readLoad } from '../../client/load.ts';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { groupOffsets } from '#client/groups.ts';
+import { loadRates, readLoad } from '#client/load.ts';
 import type { ReplicaPlacement, TrafficRates } from './model.ts';
 
 const groupsAtOnce = 20;

@@ -2,10 +2,11 @@
  * Claims on the lease, stored in the metadata log as client metrics subscriptions (KIP-714) that match no client.
  * docs/decisions/0050-a-lease-in-the-metadata-log.md explains this choice.
  */
+
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { NoResponse, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { Client } from '../../client/client.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { NoResponse, throwIfError } from '../../client/errors.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 
 const prefix = 'millrace-lease-';

@@ -1,8 +1,8 @@
 /** The lease of a real cluster. */
 import { randomInt } from 'node:crypto';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
 import { pause } from '../pause.ts';
 import { ClusterClaims } from './claims.ts';
 import { hasExited } from './holder.ts';

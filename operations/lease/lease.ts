@@ -2,8 +2,9 @@
  * The cluster-wide lease of commands that reassign replicas or stop nodes. A command writes its claim and reads it back;
  * it holds the lease if no other live claim is visible then. Of two commands, the later one always sees the earlier one.
  */
+
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
 import { CommandError } from '../command-error.ts';
 import type { ClaimChange, ClaimStore, LeaseClaim } from './claims.ts';
 import { holderText, type LeaseHolder } from './holder.ts';

@@ -1,4 +1,4 @@
-import type { Client } from '../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import { ClusterClaims } from './claims.ts';
 import { hasExited } from './holder.ts';
 import { leaseExpiryMs } from './lease.ts';

@@ -1,12 +1,12 @@
 /** What the live brokers report about mirrors. */
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { describeMirrors } from '../../client/mirrors.ts';
-import { backOff } from '../../client/with-retries.ts';
-import type { MirrorDefinition } from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MirrorDescriptions, MirrorReport } from '../../engine/protocol/mirror-report.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { describeMirrors } from '#client/mirrors.ts';
+import { backOff } from '#client/with-retries.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirrorDescriptions, MirrorReport } from '#engine/protocol/mirror-report.ts';
 import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../command-error.ts';
 

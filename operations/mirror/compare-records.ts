@@ -1,6 +1,6 @@
 /** Finds the first difference between two logs. It does no I/O of its own. */
 import { hash } from 'node:crypto';
-import type { ConsumerRecord } from '../../client/read-records.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import { CommandError } from '../command-error.ts';
 
 export interface RecordDifference {

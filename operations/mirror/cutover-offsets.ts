@@ -1,11 +1,11 @@
-import { byTopic, isError, type Outcome, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { readerId } from '../../engine/base/fetch-reader.ts';
-import { markerEpochOf } from '../../engine/base/mirror.ts';
-import { restoreEpochStep } from '../../engine/base/restore.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { byTopic, isError, type Outcome, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { markerEpochOf } from '#engine/base/mirror.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 /** For each promoted topic in which the source has records beyond the cutover: where they begin, or why that is unknown. */
 export async function recordsAfterCutover(

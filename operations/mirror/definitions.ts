@@ -1,18 +1,18 @@
 /** Stores, changes and removes mirrors. The controller accepts a definition only with the next version. */
 import { randomUUID } from 'node:crypto';
-import { alterConfigs, type ConfigChanges } from '../../client/alter-configs.ts';
-import type { Client } from '../../client/client.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { backOff } from '../../client/with-retries.ts';
+import { alterConfigs, type ConfigChanges } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { backOff } from '#client/with-retries.ts';
 import {
   type ClientProperties,
   clientPrefix,
   definitionPrefix,
   type MirrorDefinition,
   mirrorLevel,
-} from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+} from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { definitionIn, definitionsIn, lacksMirroring, surveyBrokers, untilApplied } from './brokers.ts';
 

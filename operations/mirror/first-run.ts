@@ -2,9 +2,9 @@
  * Waits for the brokers' first run of a new or changed mirror, because a source that the CLI can reach may be
  * unreachable for them.
  */
-import type { Client } from '../../client/client.ts';
-import { backOff } from '../../client/with-retries.ts';
-import type { SyncTask } from '../../engine/protocol/mirror-report.ts';
+import type { Client } from '#client/client.ts';
+import { backOff } from '#client/with-retries.ts';
+import type { SyncTask } from '#engine/protocol/mirror-report.ts';
 import { countText } from '../count-text.ts';
 import { type MirrorStatus, readMirrorStatus, sum } from './status.ts';
 

@@ -1,13 +1,13 @@
 /** Reads and writes the offsets of groups of any type, in either cluster. Each function throws KafkaError. */
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { commitOffsets } from '../../client/groups.ts';
-import { setShareGroupOffsets, shareGroupOffsets } from '../../client/share-groups.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { commitOffsets } from '#client/groups.ts';
+import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 
 /** Later versions name topics by their IDs. */
 const lastFetchWithNames = 9;

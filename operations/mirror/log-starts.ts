@@ -1,8 +1,8 @@
-import { isError, type Outcome } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import type { FoundOffset } from '../../client/list-offsets.ts';
-import type { MirrorDefinition } from '../../engine/base/mirror.ts';
+import { isError, type Outcome } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { FoundOffset } from '#client/list-offsets.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
 
 /** For each partition, the first offset of the source that the mirror must have. */
 export async function wantedStarts(

@@ -1,12 +1,12 @@
 /** Sends an action on mirrored logs to their leaders. */
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic } from '../../client/cluster.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { alterMirroredLogs } from '../../client/mirrors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { MirroredLog } from '../../engine/protocol/generated/write-txn-markers-response.js';
-import { emptyBytes } from '../../engine/protocol/types.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { alterMirroredLogs } from '#client/mirrors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import { inChunks } from '../in-chunks.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 

@@ -1,15 +1,15 @@
 /** The last step of a promotion or a failover: stopped topics become writable. It can be repeated. */
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic } from '../../client/cluster.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { backOff } from '../../client/with-retries.ts';
-import { mirrorNameKey } from '../../engine/base/mirror.ts';
-import type { Selection } from '../../engine/base/mirror-selection.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { backOff } from '#client/with-retries.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import type { Selection } from '#engine/base/mirror-selection.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import { inChunks } from '../in-chunks.ts';
 import { alterLogs, type LogAlteration, type LogResult } from './logs.ts';
 import { mirrorsOfTopics, readOnlyTopics } from './topics.ts';

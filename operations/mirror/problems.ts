@@ -1,7 +1,7 @@
 /** A mirror's problems and their remedies. Pure. */
 
-import { isTopicStopped } from '../../engine/base/mirror.ts';
-import type { FailureReason } from '../../engine/protocol/mirror-report.ts';
+import { isTopicStopped } from '#engine/base/mirror.ts';
+import type { FailureReason } from '#engine/protocol/mirror-report.ts';
 import { namesText } from '../balance/explain.ts';
 import { countText } from '../count-text.ts';
 import { type MirrorStatus, sum } from './status.ts';

@@ -1,15 +1,15 @@
 /**
  * The checks before a mirror is stopped: the user's permissions and, for a promotion, verification against the source.
  */
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { alterMirroredLogs, preparePromotion } from '../../client/mirrors.ts';
-import { isRetriable } from '../../client/with-retries.ts';
-import { anyOf } from '../../engine/base/mirror-selection.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
-import type { PromotionCheck, PromotionRequest } from '../../engine/protocol/mirror-report.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { alterMirroredLogs, preparePromotion } from '#client/mirrors.ts';
+import { isRetriable } from '#client/with-retries.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import type { PromotionCheck, PromotionRequest } from '#engine/protocol/mirror-report.ts';
 import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';

@@ -1,9 +1,9 @@
 /** Resumes failed partitions, at the cost of losing records. */
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic } from '../../client/cluster.ts';
-import { backOff, isRetriable } from '../../client/with-retries.ts';
-import { mirrorAction } from '../../engine/protocol/mirror-actions.ts';
-import { failureRecoveries, type PartitionFailure } from '../../engine/protocol/mirror-report.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { backOff, isRetriable } from '#client/with-retries.ts';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import { failureRecoveries, type PartitionFailure } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '../command-error.ts';
 import { surveyBrokers } from './brokers.ts';
 import { changeMirror, requireNotStopped } from './definitions.ts';

@@ -1,6 +1,6 @@
 /** A mirror selects from the source's lists, so whatever these omit is neither copied nor compared. */
-import type { Client } from '../../client/client.ts';
-import { listingGaps } from '../../client/listing.ts';
+import type { Client } from '#client/client.ts';
+import { listingGaps } from '#client/listing.ts';
 
 /** The reasons why source topics or groups may be hidden from the mirror's user. */
 export async function sourceGaps(source: Client, includesGroups: boolean): Promise<string[]> {

@@ -1,8 +1,8 @@
 /** The status of mirrors, added up over all brokers. What no broker reports is unknown, never zero. */
-import type { Client } from '../../client/client.ts';
-import { isTopicStopped, type MirrorDefinition, type MirrorState } from '../../engine/base/mirror.ts';
-import { followsTopics } from '../../engine/base/mirror-selection.ts';
-import type { MirroredTopicReport, PartitionFailure, SyncReport } from '../../engine/protocol/mirror-report.ts';
+import type { Client } from '#client/client.ts';
+import { isTopicStopped, type MirrorDefinition, type MirrorState } from '#engine/base/mirror.ts';
+import { followsTopics } from '#engine/base/mirror-selection.ts';
+import type { MirroredTopicReport, PartitionFailure, SyncReport } from '#engine/protocol/mirror-report.ts';
 import { countText } from '../count-text.ts';
 import { type BrokerMirrors, definitionIn, definitionsIn, reportOf, surveyBrokers } from './brokers.ts';
 import { type ReadOnlyTopic, readOnlyTopics } from './topics.ts';

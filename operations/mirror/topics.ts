@@ -1,12 +1,12 @@
 /** The topics that are read-only because they belong to a mirror. */
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic } from '../../client/cluster.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { throwIfError } from '../../client/errors.ts';
-import { mirrorNameKey } from '../../engine/base/mirror.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { aclOperation } from '../../engine/security/acl-codes.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclOperation } from '#engine/security/acl-codes.ts';
 import { namesText } from '../balance/explain.ts';
 import { CommandError } from '../command-error.ts';
 import { inChunks } from '../in-chunks.ts';

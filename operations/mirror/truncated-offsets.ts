@@ -1,12 +1,12 @@
 /** Lowers committed offsets before a truncation. Their groups would otherwise skip the records that follow it. */
 
-import { partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { backOff } from '../../client/with-retries.ts';
-import { truncatedOffsetMetadata } from '../../engine/base/mirror.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { backOff } from '#client/with-retries.ts';
+import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
 import { namesText } from '../balance/explain.ts';
 import { type PartitionPosition, readPositions, writePositions } from './group-positions.ts';

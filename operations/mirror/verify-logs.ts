@@ -1,17 +1,17 @@
 /** Reads a partition in both clusters, without the help of the mirror. */
-import { isError, partitionName } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../client/errors.ts';
-import type { IsolationLevel } from '../../client/list-offsets.ts';
-import { type ConsumerRecord, readRecords } from '../../client/read-records.ts';
-import { backOff, withRetries } from '../../client/with-retries.ts';
-import { readerId } from '../../engine/base/fetch-reader.ts';
-import type { MirrorDefinition } from '../../engine/base/mirror.ts';
-import { hasOwnRetention } from '../../engine/base/mirror-selection.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { emptyBytes } from '../../engine/protocol/types.ts';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
+import type { IsolationLevel } from '#client/list-offsets.ts';
+import { type ConsumerRecord, readRecords } from '#client/read-records.ts';
+import { backOff, withRetries } from '#client/with-retries.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
+import { hasOwnRetention } from '#engine/base/mirror-selection.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import { compareRecords, type RecordComparison, type RecordDifference } from './compare-records.ts';
 import { wantedStarts } from './log-starts.ts';
 

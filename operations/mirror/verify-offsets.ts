@@ -1,9 +1,9 @@
 /** Compares a group's offsets in both clusters, without the help of the mirror. */
-import { partitionName } from '../../client/call-leaders.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { backOff } from '../../client/with-retries.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import type { ListedGroup } from '../../engine/protocol/generated/list-groups-response.js';
+import { partitionName } from '#client/call-leaders.ts';
+import { KafkaError } from '#client/errors.ts';
+import { backOff } from '#client/with-retries.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { type PartitionPosition, readPositions } from './group-positions.ts';
 import type { MirrorVerification } from './verify-logs.ts';
 

@@ -1,8 +1,8 @@
 /** Drains a broker, and returns it to service. */
 
+import { alterConfigs } from '#client/alter-configs.ts';
+import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { KafkaError } from '../../client/errors.ts';
 import { stuckSentences } from '../balance/explain.ts';
 import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
 import { ReassignmentExecutor } from '../balance/reassignment-executor.ts';

@@ -1,7 +1,7 @@
 /** A survey lists only the topics that the user may describe, so a broker with hidden topics can look empty. */
 
-import type { Client } from '../../client/client.ts';
-import { deniedTopics, listingGaps } from '../../client/listing.ts';
+import type { Client } from '#client/client.ts';
+import { deniedTopics, listingGaps } from '#client/listing.ts';
 import { type ClusterSurvey, readDisks, topicsOf } from '../balance/survey.ts';
 import { countText } from '../count-text.ts';
 

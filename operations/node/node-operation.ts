@@ -1,9 +1,9 @@
 /** The context of node lifecycle steps: cluster access, waiting and progress output. */
-import { isError } from '../../client/call-leaders.ts';
-import type { Client } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { describeMembers, type QuorumMember } from '../../client/quorum.ts';
-import { isRetriable } from '../../client/with-retries.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { describeMembers, type QuorumMember } from '#client/quorum.ts';
+import { isRetriable } from '#client/with-retries.ts';
 import { timeText } from '../balance/explain.ts';
 import type { LiveCluster } from '../balance/live-cluster.ts';
 import { askTimeoutMs, type ClusterSurvey } from '../balance/survey.ts';

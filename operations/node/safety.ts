@@ -1,6 +1,6 @@
 /** Checks whether a node can stop safely, and whether it has caught up again. */
-import { partitionName } from '../../client/call-leaders.ts';
-import { lostVoters, type QuorumMember } from '../../client/quorum.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { namesText } from '../balance/explain.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
 import { countText } from '../count-text.ts';

@@ -1,9 +1,9 @@
 /** Steps shared by the `millrace node` commands. */
 
+import { alterConfigs } from '#client/alter-configs.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { type QuorumMember, quorumRequest } from '#client/quorum.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { describeConfigs, resourceType } from '../../client/describe-configs.ts';
-import { type QuorumMember, quorumRequest } from '../../client/quorum.ts';
 import { type ClusterSurvey, readMinIsr } from '../balance/survey.ts';
 import { CommandError } from '../command-error.ts';
 import { countText } from '../count-text.ts';

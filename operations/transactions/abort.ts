@@ -1,8 +1,8 @@
-import type { Client } from '../../client/client.ts';
-import type { TopicPartition } from '../../client/cluster.ts';
-import { type KafkaError, throwIfError } from '../../client/errors.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { type KafkaError, throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '../command-error.ts';
 import { explain } from './explain.ts';
 

@@ -1,15 +1,15 @@
 /** Requests to transaction coordinators. */
 
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { type Listing, listingOf } from '#client/listing.ts';
+import type { ClientSettings } from '#client/settings.ts';
+import { monotonicMs, sleep } from '#client/timers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { TransactionState as DescribedTransaction } from '#engine/protocol/generated/describe-transactions-response.js';
 import type { ListTransactionsRequest } from '#engine/protocol/generated/list-transactions-request.js';
 import type { TransactionState as ListedTransaction } from '#engine/protocol/generated/list-transactions-response.js';
-import type { Client } from '../../client/client.ts';
-import { KafkaError, throwIfError } from '../../client/errors.ts';
-import { type Listing, listingOf } from '../../client/listing.ts';
-import type { ClientSettings } from '../../client/settings.ts';
-import { monotonicMs, sleep } from '../../client/timers.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
 
 export interface CoordinatedTransaction extends ListedTransaction {
   /** Node id. */

@@ -1,4 +1,4 @@
-import { KafkaError, NoResponse } from '../../client/errors.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '../command-error.ts';
 
 /**

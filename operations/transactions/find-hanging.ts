@@ -1,8 +1,8 @@
+import type { Client } from '#client/client.ts';
+import type { KnownTopic, TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { ProducerState } from '#engine/protocol/generated/describe-producers-response.js';
-import type { Client } from '../../client/client.ts';
-import type { KnownTopic, TopicPartition } from '../../client/cluster.ts';
-import { KafkaError } from '../../client/errors.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
 import { mirrorsOfTopics } from '../mirror/topics.ts';
 import { describeTransaction, listTransactions } from './coordinated.ts';
 import { explain } from './explain.ts';

@@ -1,6 +1,6 @@
 /** `millrace backup create`, `list`, `verify` and `prune` with one node. */
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import './backup/contents.ts';

@@ -1,10 +1,10 @@
 /** The commands behind the published figures, scaled down and without Apache Kafka. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renewRun } from '../../bench/published/renew.ts';
-import { publishedRuns, readPublished } from '../../bench/published/runs.ts';
-import { kafkaRows } from '../../tools/figures/rows.ts';
-import { renderResults } from '../../tools/figures/tables.ts';
+import { renewRun } from '#bench/published/renew.ts';
+import { publishedRuns, readPublished } from '#bench/published/runs.ts';
+import { kafkaRows } from '#tools/figures/rows.ts';
+import { renderResults } from '#tools/figures/tables.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 /** The test runner uses standard output for its own messages. */

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { batchCodec } from '../../engine/protocol/records/batch-view.ts';
+import { batchCodec } from '#engine/protocol/records/batch-view.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';

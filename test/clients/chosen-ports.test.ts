@@ -1,7 +1,7 @@
 /** The OS chooses the ports of listeners with port 0, and the node advertises them to clients and other nodes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { metadata } from '../support/clients/calls.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 

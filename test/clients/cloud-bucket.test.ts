@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { MockAws } from '../support/nodes/mock-aws.ts';

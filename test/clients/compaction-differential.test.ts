@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { completed } from '../../engine/base/promised.ts';
-import { checkpointFileNames, parseOffsetCheckpoint } from '../../engine/log/checkpoints.ts';
-import type { PartitionLog } from '../../engine/log/partition-log.ts';
-import { parsePartitionMetadata } from '../../engine/log/partition-metadata.ts';
+import { completed } from '#engine/base/promised.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import {
   batchAttributesOf,
   batchBaseOffset,
@@ -19,9 +19,9 @@ import {
   batchProducerEpoch,
   batchProducerId,
   batchRecordCount,
-} from '../../engine/protocol/records/batch-view.ts';
-import { splitBatches } from '../../engine/protocol/records/split-batches.ts';
-import { compression } from '../../native-bindings/compression.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { compression } from '#native/compression.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { NodeClient } from '../support/clients/calls.ts';

@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
-import { type Client, connect } from '../../client/client.ts';
+import { type Client, connect } from '#client/client.ts';
 import { type Cluster, startCluster } from '../../embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { startBrowser } from './browser.ts';

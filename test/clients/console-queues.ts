@@ -1,10 +1,10 @@
 /** Steps of console.test.ts: the pages of share groups, streams groups and dead letters. */
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { type Client, connect } from '../../client/client.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { retryOf } from '../../client/retries.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { type Client, connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { retryOf } from '#client/retries.ts';
 import type { Broker } from '../../embed/index.ts';
 import { joinAsStreams } from '../support/clients/streams-member.ts';
 import { waitTimeoutMs } from '../support/nodes/until.ts';

@@ -1,8 +1,8 @@
 /** The console never shows missing data as 0 or as an empty topic. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { connect } from '../../client/client.ts';
-import { TransactionWriter } from '../../client/transaction-writer.ts';
+import { connect } from '#client/client.ts';
+import { TransactionWriter } from '#client/transaction-writer.ts';
 import { size } from '../../console/texts.ts';
 import { startBroker } from '../../embed/index.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { containerProperties } from '#cli/millrace/container/container-properties.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
-import { containerProperties } from '../../cli/millrace/container/container-properties.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 

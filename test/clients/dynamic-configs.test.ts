@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { run as kafkaTransactions } from '../../cli/kafka/kafka-transactions.ts';
-import { createAcls, deleteAcls } from '../../client/acls.ts';
-import { replaysTopic } from '../../client/dead-letter-notes.ts';
-import { enableKey } from '../../client/dead-letters.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '../../engine/security/acl-codes.ts';
+import { run as kafkaTransactions } from '#cli/kafka/kafka-transactions.ts';
+import { createAcls, deleteAcls } from '#client/acls.ts';
+import { replaysTopic } from '#client/dead-letter-notes.ts';
+import { enableKey } from '#client/dead-letters.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
 import { describeTransaction } from '../../operations/transactions/coordinated.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';

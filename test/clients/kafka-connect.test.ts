@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Client, connect } from '../../client/client.ts';
+import { type Client, connect } from '#client/client.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';

@@ -5,7 +5,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { readPartition } from '../support/clients/read-partition.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';

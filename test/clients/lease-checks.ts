@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { ClusterClaims } from '../../operations/lease/claims.ts';
 import { clusterLease } from '../../operations/lease/cluster-lease.ts';
 import { thisProcess } from '../../operations/lease/holder.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { connect } from '#client/client.ts';
+import { setShareGroupOffsets } from '#client/share-groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
-import { connect } from '../../client/client.ts';
-import { setShareGroupOffsets } from '../../client/share-groups.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { informed } from '../support/clients/quorum-calls.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { ClientConnection } from '#client/connection.ts';
+import { defaultSettings } from '#client/settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { ClientConnection } from '../../client/connection.ts';
-import { defaultSettings } from '../../client/settings.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { produceMessage, versions } from '../support/clients/messages.ts';
 import { freePorts } from '../support/nodes/free-port.ts';

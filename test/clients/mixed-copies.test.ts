@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Client, connect } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { copyInTransactions, writeNumbers, wrongNumbers } from '../support/apache/transactional-copier.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';

@@ -1,7 +1,7 @@
 /** Dynamic quorums (KIP-853) in which Millrace and Apache Kafka nodes add and remove each other. */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
-import { run as metadataQuorum } from '../../cli/kafka/kafka-metadata-quorum.ts';
+import { run as metadataQuorum } from '#cli/kafka/kafka-metadata-quorum.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Client, connect } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
-import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { committedValues } from '../support/apache/transactional-copier.ts';

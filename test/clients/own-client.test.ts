@@ -1,12 +1,12 @@
 /** Millrace's own client against Millrace and Apache Kafka. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import type { RecordReader } from '#client/reader.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type Client, connect } from '../../client/client.ts';
-import { KafkaError } from '../../client/errors.ts';
-import type { ConsumerRecord } from '../../client/read-records.ts';
-import type { RecordReader } from '../../client/reader.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { apacheKafkaClasspath } from '../support/apache/apache-kafka.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';

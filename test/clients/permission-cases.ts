@@ -1,6 +1,6 @@
 /** Requests of a client that has some permissions and lacks others. */
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
-import { aclOperation, aclPattern, aclPermission, aclResource } from '../../engine/security/acl-codes.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 import { anyAcl } from './acl-cases.ts';
 import type { DifferentialCase } from './differential-cases.ts';

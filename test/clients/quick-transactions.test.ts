@@ -1,12 +1,12 @@
 /** Tests back-to-back transactions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Client, connect } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import type { InitProducerIdResponse } from '../../engine/protocol/generated/init-producer-id-response.js';
-import { BatchBuilder } from '../../engine/protocol/records/batch-builder.ts';
-import { newTransaction } from '../../engine/transactions/transitions.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { newTransaction } from '#engine/transactions/transitions.ts';
+import { checksum } from '#native/checksum.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { runQuickTransactions } from '../support/apache/quick-transactions.ts';
 import { committedValues } from '../support/apache/transactional-copier.ts';

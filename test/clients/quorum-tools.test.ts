@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { run as metadataQuorum } from '../../cli/kafka/kafka-metadata-quorum.ts';
-import { run as millrace } from '../../cli/millrace/main.ts';
+import { run as metadataQuorum } from '#cli/kafka/kafka-metadata-quorum.ts';
+import { run as millrace } from '#cli/millrace/main.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';

@@ -1,13 +1,13 @@
 /** Setting client quotas, and their effect on clients. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { run as configs } from '#cli/kafka/kafka-configs.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { run as configs } from '../../cli/kafka/kafka-configs.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';

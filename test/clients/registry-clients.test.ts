@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
 import { ConfluentSchemaRegistry, Consumer, MessagesStreamModes } from '@platformatic/kafka';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { freePort } from '../support/nodes/free-port.ts';

@@ -1,9 +1,9 @@
 /** Millrace and Apache Kafka nodes authenticate to each other and renew their sessions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { connect } from '#client/client.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { connect } from '../../client/client.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { startOauthProvider } from '../support/nodes/oauth-provider.ts';

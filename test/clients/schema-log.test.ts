@@ -1,14 +1,14 @@
 /** The schemas topic under lost responses, reader failures and topic recreation. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { clientAuthWarnings, schemaWarnings } from '../../cli/millrace/commands/gateway-status.ts';
-import { type Client, connect } from '../../client/client.ts';
-import { KafkaError, NoResponse } from '../../client/errors.ts';
-import type { RecordReader } from '../../client/reader.ts';
+import { clientAuthWarnings, schemaWarnings } from '#cli/millrace/commands/gateway-status.ts';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { RecordReader } from '#client/reader.ts';
+import { SchemaIds } from '#engine/base/schema-ids.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { type Broker, startBroker } from '../../embed/index.ts';
-import { SchemaIds } from '../../engine/base/schema-ids.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
 import { Registry } from '../../gateway/registry/registry.ts';
 import { KafkaSchemaLog } from '../../gateway/registry/schema-log.ts';
 import { RegistryState } from '../../gateway/registry/state.ts';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { alterConfigs } from '../../client/alter-configs.ts';
-import { connect } from '../../client/client.ts';
-import { resourceType } from '../../client/describe-configs.ts';
-import { shareGroupOffsets } from '../../client/share-groups.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { shareGroupOffsets } from '#client/share-groups.ts';
 import { startCluster } from '../../embed/index.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { findProgram } from '../support/nodes/find-program.ts';

@@ -1,7 +1,7 @@
 /** Requests whose nested arrays are empty from some depth on. */
-import { readSchema } from '../../tools/generate/output.ts';
-import type { Field, Message } from '../../tools/generate/schema.ts';
-import { contains } from '../../tools/generate/version-range.ts';
+import { readSchema } from '#tools/generate/output.ts';
+import type { Field, Message } from '#tools/generate/schema.ts';
+import { contains } from '#tools/generate/version-range.ts';
 
 let requests: ReadonlyMap<number | null, Message> | undefined;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diskLimits } from '../../engine/base/io-limits.ts';
+import { diskLimits } from '#engine/base/io-limits.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';

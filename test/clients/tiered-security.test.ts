@@ -1,7 +1,7 @@
 /** The tiered storage thread is a client of its own cluster, so it must authenticate on secured listeners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { Millrace } from '../support/nodes/millrace.ts';
 import { byLength } from '../support/nodes/run-length.ts';

@@ -1,8 +1,8 @@
 /** TLS between the nodes of a replicating three-node quorum, which may include Apache Kafka. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { connect } from '../../client/client.ts';
-import type { TlsMaterial } from '../../engine/base/tls.ts';
+import { connect } from '#client/client.ts';
+import type { TlsMaterial } from '#engine/base/tls.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
 import { TestCertificates } from '../support/nodes/test-certificates.ts';

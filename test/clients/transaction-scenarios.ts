@@ -1,7 +1,7 @@
 /** Step-by-step transaction scenarios for comparing the responses of two coordinators. */
-import type { Client } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { errorName } from '../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorName } from '#engine/protocol/errors.ts';
 import { type Identity, RawProducer } from '../support/clients/raw-producer.ts';
 import { until } from '../support/nodes/until.ts';
 import { pickWeighted, SeededRandom } from '../support/samples/seeded-random.ts';

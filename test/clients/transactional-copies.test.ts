@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type Client, connect } from '../../client/client.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { runQuickTransactions } from '../support/apache/quick-transactions.ts';
 import { copyInTransactions, endsOf, writeNumbers, wrongNumbers } from '../support/apache/transactional-copier.ts';

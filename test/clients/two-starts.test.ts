@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { canProbeConnections } from '../../native-bindings/descriptors.ts';
+import { canProbeConnections } from '#native/descriptors.ts';
 import { ClusterNode, startAll } from '../support/nodes/cluster.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { eventually, until } from '../support/nodes/until.ts';

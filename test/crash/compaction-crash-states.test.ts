@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { completed } from '../../engine/base/promised.ts';
-import type { PartitionLog } from '../../engine/log/partition-log.ts';
-import { batchBaseOffset, batchLastOffset } from '../../engine/protocol/records/batch-view.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { completed } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
+import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, type ModelRecord, recordsIn } from '../support/worlds/compaction-model.ts';

@@ -1,7 +1,7 @@
 /** Deleted records never reappear. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 

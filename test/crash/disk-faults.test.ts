@@ -4,8 +4,8 @@ import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, 
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { DiskErrorCode } from '../../engine/base/disk.ts';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import type { DiskErrorCode } from '#engine/base/disk.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { wasClosed } from '../support/clients/test-connection.ts';
 import { setFault } from '../support/nodes/fault-files.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { type Fault, setFault } from '../support/nodes/fault-files.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { type Cluster, startCluster } from '../../embed/index.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { untilFailed, untilMirrored } from '../support/clients/mirrored-logs.ts';

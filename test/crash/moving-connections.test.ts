@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ClientConnection } from '#client/connection.ts';
+import { defaultSettings } from '#client/settings.ts';
 import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts';
 import { TlsClient } from '#engine/io/net/tls-client.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { ClientConnection } from '../../client/connection.ts';
-import { defaultSettings } from '../../client/settings.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { type Millrace, type MillraceOptions, startMillrace } from '../support/nodes/millrace.ts';

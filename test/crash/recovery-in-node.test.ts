@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { errorCode } from '../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { eventually } from '../support/nodes/until.ts';

@@ -1,9 +1,9 @@
 /** Power failures during and after the truncation of a fully flushed log must leave no offset gap. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../engine/base/promised.ts';
-import type { PartitionLog } from '../../engine/log/partition-log.ts';
-import { batchBaseOffset, batchSizeBytes } from '../../engine/protocol/records/batch-view.ts';
+import { completed } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../support/worlds/recording-disk.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProtocolError } from '../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../engine/protocol/reader.ts';
-import { decodeUtf8 } from '../../engine/protocol/utf8.ts';
-import { readSchema } from '../../tools/generate/output.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { decodeUtf8 } from '#engine/protocol/utf8.ts';
+import { readSchema } from '#tools/generate/output.ts';
 import { askApache } from '../golden/apache-codecs.ts';
 import { codecOf, encodeToBytes, toHex } from '../golden/generated-codec.ts';
 import { makeSample } from '../golden/message-samples.ts';

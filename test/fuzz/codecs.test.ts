@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProtocolError } from '../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../engine/protocol/reader.ts';
-import { readSchema } from '../../tools/generate/output.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { readSchema } from '#tools/generate/output.ts';
 import { codecOf, encodeToBytes, normal } from '../golden/generated-codec.ts';
 import { makeSample, type SampleStyle } from '../golden/message-samples.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';

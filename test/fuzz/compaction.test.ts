@@ -1,11 +1,11 @@
 /** Compacts logs whose batches have valid checksums but arbitrary contents. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../engine/base/promised.ts';
-import { batchHeaderBytes, batchLayout } from '../../engine/protocol/batch-layout.ts';
-import { batchSizeBytes, sealBatch } from '../../engine/protocol/records/batch-view.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { completed } from '#engine/base/promised.ts';
+import { batchHeaderBytes, batchLayout } from '#engine/protocol/batch-layout.ts';
+import { batchSizeBytes, sealBatch } from '#engine/protocol/records/batch-view.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { CompactionModel } from '../support/worlds/compaction-model.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { openSegmentStore } from '../../engine/buckets/open-segment-store.ts';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../support/samples/aiven-keys.ts';
 import { assertStored, bytesOf, sampleSegment } from '../support/samples/tiered-segments.ts';

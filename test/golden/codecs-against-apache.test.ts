@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { errorCode, errorMessage, errorName, isRetriable } from '../../engine/protocol/errors.ts';
-import { readSchema } from '../../tools/generate/output.ts';
-import type { Message } from '../../tools/generate/schema.ts';
+import { errorCode, errorMessage, errorName, isRetriable } from '#engine/protocol/errors.ts';
+import { readSchema } from '#tools/generate/output.ts';
+import type { Message } from '#tools/generate/schema.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { askApache } from './apache-codecs.ts';
 import { codecOf, decodeAll, encodeToBytes, normal, toHex } from './generated-codec.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { readSchema } from '../../tools/generate/output.ts';
+import { readSchema } from '#tools/generate/output.ts';
 import { codecOf, decodeAll, encodeToBytes, normal, toHex } from './generated-codec.ts';
 import { goldenFile, goldenStyle, makeSample, withDefaults } from './message-samples.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { messageLimits } from '../../engine/base/limits.ts';
-import { readSchema } from '../../tools/generate/output.ts';
+import { messageLimits } from '#engine/base/limits.ts';
+import { readSchema } from '#tools/generate/output.ts';
 import { extensionSamples } from './extension-samples.ts';
 import { codecOf, decodeAll, encodeToBytes, normal, overTheWire, toHex } from './generated-codec.ts';
 

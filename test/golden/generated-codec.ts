@@ -1,8 +1,8 @@
-import { Reader } from '../../engine/protocol/reader.ts';
-import type { MessageCodec } from '../../engine/protocol/types.ts';
-import { Writer } from '../../engine/protocol/writer.ts';
-import { fileNameOf } from '../../tools/generate/file-name.ts';
-import type { Message } from '../../tools/generate/schema.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import type { MessageCodec } from '#engine/protocol/types.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { fileNameOf } from '#tools/generate/file-name.ts';
+import type { Message } from '#tools/generate/schema.ts';
 
 /** Loads the generated codec of any message, including those that are in no loader table. */
 export async function codecOf(message: Message): Promise<MessageCodec> {

@@ -1,7 +1,7 @@
 /** Samples of every message in every version, made from the schemas: empty, null, extreme, tagged and random. */
 import { join } from 'node:path';
-import type { Field, Message } from '../../tools/generate/schema.ts';
-import { contains } from '../../tools/generate/version-range.ts';
+import type { Field, Message } from '#tools/generate/schema.ts';
+import { contains } from '#tools/generate/version-range.ts';
 import { integerRanges } from '../support/samples/integer-ranges.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { run } from '../../cli/kafka/kafka-metadata-shell.ts';
+import { run } from '#cli/kafka/kafka-metadata-shell.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';

@@ -1,11 +1,11 @@
 /** Logs with every record type in every version, for testing tools that read logs. */
 import { writeFileSync } from 'node:fs';
+import { writeCoordinatorPrefix, writeMetadataFrame } from '#engine/protocol/record-frame.ts';
 import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
-import { writeCoordinatorPrefix, writeMetadataFrame } from '../../engine/protocol/record-frame.ts';
-import { Writer } from '../../engine/protocol/writer.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { readSchema } from '../../tools/generate/output.ts';
-import type { Message } from '../../tools/generate/schema.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { checksum } from '#native/checksum.ts';
+import { readSchema } from '#tools/generate/output.ts';
+import type { Message } from '#tools/generate/schema.ts';
 import { codecOf, encodeToBytes } from './generated-codec.ts';
 import { makeSample, sampleStyles } from './message-samples.ts';
 

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';

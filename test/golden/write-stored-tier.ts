@@ -6,8 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { connect } from '../../client/client.ts';
-import { setGroupOffsets } from '../../client/groups.ts';
+import { connect } from '#client/client.ts';
+import { setGroupOffsets } from '#client/groups.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce } from '../support/nodes/tiered-topic.ts';

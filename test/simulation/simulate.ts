@@ -1,7 +1,7 @@
-import { offsetsTopic } from '../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../engine/broker/transaction-requests.ts';
-import { apiKey } from '../../engine/protocol/api-table.ts';
-import { remoteMetadataTopic } from '../../engine/remote/metadata-records.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { remoteMetadataTopic } from '#engine/remote/metadata-records.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
 import { checkReplicas, haveSameEndOffsets } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';

@@ -1,7 +1,7 @@
 /** Writes the tables of the results page and the READMEs from results/. --check only reports whether they are stale. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readPublished } from '../../bench/published/runs.ts';
+import { readPublished } from '#bench/published/runs.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { kafkaRows, mirrorRows, queueRows } from './rows.ts';
 import { renderSoaks } from './soaks.ts';

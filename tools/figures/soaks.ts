@@ -1,9 +1,9 @@
 /** Renders the documentation of the soak tests whose samples are in results/. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatSeconds } from '../../bench/progress.ts';
-import type { Timeline } from '../../bench/soak/soak.ts';
-import { verdictOf } from '../../bench/soak/stability.ts';
+import { formatSeconds } from '#bench/progress.ts';
+import type { Timeline } from '#bench/soak/soak.ts';
+import { verdictOf } from '#bench/soak/stability.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 const soaks = [

@@ -1,13 +1,13 @@
 /** Generates docs/reference/apis.md from the API tables. --check only reports whether the page is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Api, missingAuthorization } from '../../engine/broker/api.ts';
-import { brokerApis, telemetryApis } from '../../engine/broker/handlers/table.ts';
-import { privateApis } from '../../engine/broker/private-apis/table.ts';
-import { decidedApis } from '../../engine/controller/api-calls.ts';
-import { controllerApis } from '../../engine/controller-access/listener/controller-table.ts';
-import { apiRow } from '../../engine/protocol/api-table.ts';
-import { unchecked } from '../../engine/security/checks/authorization.ts';
+import { type Api, missingAuthorization } from '#engine/broker/api.ts';
+import { brokerApis, telemetryApis } from '#engine/broker/handlers/table.ts';
+import { privateApis } from '#engine/broker/private-apis/table.ts';
+import { decidedApis } from '#engine/controller/api-calls.ts';
+import { controllerApis } from '#engine/controller-access/listener/controller-table.ts';
+import { apiRow } from '#engine/protocol/api-table.ts';
+import { unchecked } from '#engine/security/checks/authorization.ts';
 import { repositoryRoot } from '../source-files.ts';
 import { readSchema } from './output.ts';
 

@@ -1,7 +1,7 @@
 /** Generates docs/reference/configuration.md from the config tables. --check only reports whether the page is stale. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readTable } from '../../engine/metadata/config/definition-table.ts';
+import { readTable } from '#engine/metadata/config/definition-table.ts';
 import {
   authorizerKeys,
   brokerTables,
@@ -11,11 +11,11 @@ import {
   millraceKeys,
   schemaCheckKeys,
   topicKeys,
-} from '../../engine/metadata/config/definitions.ts';
-import { startupOnlyKeys } from '../../engine/metadata/config/effect.ts';
-import { builtInClasses } from '../../engine/metadata/config/guard-classes.ts';
-import { groupSynonym, topicSynonyms } from '../../engine/metadata/config/synonyms.ts';
-import { type ConfigKey, valueToString } from '../../engine/metadata/config/types.ts';
+} from '#engine/metadata/config/definitions.ts';
+import { startupOnlyKeys } from '#engine/metadata/config/effect.ts';
+import { builtInClasses } from '#engine/metadata/config/guard-classes.ts';
+import { groupSynonym, topicSynonyms } from '#engine/metadata/config/synonyms.ts';
+import { type ConfigKey, valueToString } from '#engine/metadata/config/types.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 export const configurationPage = join(repositoryRoot, 'docs/reference/configuration.md');

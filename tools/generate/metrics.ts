@@ -1,7 +1,7 @@
 /** Generates docs/reference/metrics.md from the metrics table. --check only reports whether the page is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { currentMetricDefinitions, type MetricDefinition } from '../../engine/metrics/catalog.ts';
+import { currentMetricDefinitions, type MetricDefinition } from '#engine/metrics/catalog.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 export const metricsPage = join(repositoryRoot, 'docs/reference/metrics.md');

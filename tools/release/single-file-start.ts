@@ -8,7 +8,7 @@ import { runMain } from 'node:module';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { getAssetKeys, getRawAsset } from 'node:sea';
-import { commandOf } from '../../bin/command-words.js';
+import { commandOf } from '#bin/command-words.js';
 
 /** The version and a digest of the files; single-file.ts fills in both constants. */
 declare const BUILD_NAME: string;

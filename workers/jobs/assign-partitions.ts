@@ -1,5 +1,5 @@
-import { assignPartitions } from '../../engine/groups/consumer/assign/assignors.ts';
-import type { AssignedPartitions, AssignmentTask } from '../../engine/groups/consumer/assign/types.ts';
+import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
+import type { AssignedPartitions, AssignmentTask } from '#engine/groups/consumer/assign/types.ts';
 
 export interface AssignPartitionsTask {
   readonly assignor: string;

@@ -1,4 +1,4 @@
-import { assignTasks } from '../../engine/groups/streams/sticky.ts';
+import { assignTasks } from '#engine/groups/streams/sticky.ts';
 
 /** Background job: decides which members of a large streams group run which tasks. */
 export default assignTasks;

@@ -1,6 +1,6 @@
-import { type CompletedBatch, completeBatch } from '../../engine/log/validation/complete-batch.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { compression } from '../../native-bindings/compression.ts';
+import { type CompletedBatch, completeBatch } from '#engine/log/validation/complete-batch.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { PayloadChecks } from '../payload-checks.ts';
 import type { ValidateDeepTask } from './validate-deep.ts';
 

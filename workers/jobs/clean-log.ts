@@ -1,21 +1,21 @@
 import type { MessagePort } from 'node:worker_threads';
-import { loggerOf } from '../../engine/base/logger.ts';
-import { cleanerLimits } from '../../engine/base/partition-limits.ts';
-import { systemClock } from '../../engine/io/clock.ts';
-import { DescriptorCache } from '../../engine/io/disk/descriptor-cache.ts';
-import { DirectoryState } from '../../engine/io/disk/directory-state.ts';
-import { RealDisk } from '../../engine/io/disk/real-disk.ts';
-import { createLogger, type LoggerOptions } from '../../engine/io/logger.ts';
-import { cleanLog } from '../../engine/log/compaction/clean-log.ts';
+import { loggerOf } from '#engine/base/logger.ts';
+import { cleanerLimits } from '#engine/base/partition-limits.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
+import { DirectoryState } from '#engine/io/disk/directory-state.ts';
+import { RealDisk } from '#engine/io/disk/real-disk.ts';
+import { createLogger, type LoggerOptions } from '#engine/io/logger.ts';
+import { cleanLog } from '#engine/log/compaction/clean-log.ts';
 import type {
   CleanedSegment,
   CleaningReport,
   CleaningRequest,
   ReplaceVerdict,
-} from '../../engine/log/compaction/cleaning-request.ts';
-import { CleanerThrottle } from '../../engine/log/compaction/throttle.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { compression } from '../../native-bindings/compression.ts';
+} from '#engine/log/compaction/cleaning-request.ts';
+import { CleanerThrottle } from '#engine/log/compaction/throttle.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 
 export interface CleanLogTask {
   /** Absolute path of the log directory. */

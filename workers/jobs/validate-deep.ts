@@ -1,7 +1,7 @@
-import { type CompletedBatch, completeBatch } from '../../engine/log/validation/complete-batch.ts';
-import type { ValidationConfig } from '../../engine/log/validation/validation-types.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
-import { reusingCompression } from '../../native-bindings/compression.ts';
+import { type CompletedBatch, completeBatch } from '#engine/log/validation/complete-batch.ts';
+import type { ValidationConfig } from '#engine/log/validation/validation-types.ts';
+import { checksum } from '#native/checksum.ts';
+import { reusingCompression } from '#native/compression.ts';
 
 export interface ValidateDeepTask {
   /**

@@ -1,11 +1,11 @@
 import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { fileSuffix } from '../../engine/log/file-names.ts';
-import { blockBytes, windowBytes } from '../../engine/log/scrub/segment-window.ts';
-import type { SegmentFindings, VerificationRequest } from '../../engine/log/scrub/verification.ts';
-import { segmentPath, verifySegment } from '../../engine/log/scrub/verify-segment.ts';
-import { checksum } from '../../native-bindings/checksum.ts';
+import { fileSuffix } from '#engine/log/file-names.ts';
+import { blockBytes, windowBytes } from '#engine/log/scrub/segment-window.ts';
+import type { SegmentFindings, VerificationRequest } from '#engine/log/scrub/verification.ts';
+import { segmentPath, verifySegment } from '#engine/log/scrub/verify-segment.ts';
+import { checksum } from '#native/checksum.ts';
 
 /** Direct I/O needs positions, lengths and memory that are aligned to the disk's blocks. */
 const bufferBytes = windowBytes + 2 * blockBytes;

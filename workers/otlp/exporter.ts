@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import type { OtlpSettings } from '../../engine/metadata/config/otlp-settings.ts';
-import type { MetricFamily } from '../../engine/metrics/exposition.ts';
+import type { OtlpSettings } from '#engine/metadata/config/otlp-settings.ts';
+import type { MetricFamily } from '#engine/metrics/exposition.ts';
 import { type OtlpOrigin, writeRequest } from './write-request.ts';
 
 export interface ExporterOptions extends OtlpSettings, Omit<OtlpOrigin, 'nowMs'> {

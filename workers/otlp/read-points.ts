@@ -1,7 +1,7 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
-import { clientMetricLimits, type PushedPoint } from '../../engine/metrics/client-metrics.ts';
-import type { Label } from '../../engine/metrics/exposition.ts';
-import { longestPushedText } from '../../engine/protocol/client-push.ts';
+import { clientMetricLimits, type PushedPoint } from '#engine/metrics/client-metrics.ts';
+import type { Label } from '#engine/metrics/exposition.ts';
+import { longestPushedText } from '#engine/protocol/client-push.ts';
 import { field, temporality } from './fields.ts';
 
 class Unreadable extends Error {}

@@ -1,5 +1,5 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { Label, MetricFamily, Sample } from '../../engine/metrics/exposition.ts';
+import type { Label, MetricFamily, Sample } from '#engine/metrics/exposition.ts';
 import { field, temporality } from './fields.ts';
 
 export interface OtlpOrigin {

@@ -1,5 +1,5 @@
-import type { Client } from '../../../client/client.ts';
-import { addressQuotaNames, quotaNames } from '../../../client/quotas.ts';
+import type { Client } from '#client/client.ts';
+import { addressQuotaNames, quotaNames } from '#client/quotas.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import { readPropertiesAsWritten } from '../../kit/properties-file.ts';
 import { changeCredentials, mechanismNames } from './credentials.ts';

@@ -1,7 +1,8 @@
 /** SCRAM credentials of users, as `kafka-configs.sh` names and shows them. */
+
+import type { Client } from '#client/client.ts';
+import { alterCredentials, describeCredentials, type NewCredential } from '#client/scram-credentials.ts';
 import { scramIterations, scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
-import type { Client } from '../../../client/client.ts';
-import { alterCredentials, describeCredentials, type NewCredential } from '../../../client/scram-credentials.ts';
 import { OptionError } from '../../kit/option-parser.ts';
 import type { Changes } from './options.ts';
 

@@ -1,9 +1,9 @@
 /** Quotas of users, client ids and addresses (KIP-546). */
 
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { EntryData } from '#engine/protocol/generated/describe-client-quotas-response.js';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { doubleText } from '../../kit/double-text.ts';
 import { OptionError } from '../../kit/option-parser.ts';

@@ -1,11 +1,11 @@
 /** Configs of topics, brokers, loggers, groups and client metrics subscriptions. */
 
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { type ConfigResource, configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import type { Client } from '../../../client/client.ts';
-import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Changes, Entity, EntityType } from './options.ts';
 

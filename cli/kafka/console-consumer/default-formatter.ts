@@ -1,6 +1,6 @@
 /** Formats records like Apache Kafka's DefaultMessageFormatter, and accepts the same properties. */
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 import { type Deserializer, deserializerOf } from './deserializers.ts';
 

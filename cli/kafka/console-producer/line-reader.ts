@@ -2,8 +2,8 @@
  * Parses lines into records, using the properties of Apache Kafka's LineMessageReader. Lines are latin1: see
  * LineSplitter.
  */
-import type { ProducerRecord } from '../../../client/producer.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
+import type { ProducerRecord } from '#client/producer.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 

@@ -1,6 +1,6 @@
 /** The command line of `kafka-console-producer.sh`. */
-import type { ProducerSettings } from '../../../client/producer.ts';
-import { type ConnectSettings, defaultSettings } from '../../../client/settings.ts';
+import type { ProducerSettings } from '#client/producer.ts';
+import { type ConnectSettings, defaultSettings } from '#client/settings.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
 import { CommandError } from '../../kit/command-error.ts';

@@ -1,10 +1,11 @@
 /** `--delete` and `--delete-offsets`. */
+
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { type DeletedOffset, deleteGroup, deleteGroupOffsets } from '#client/groups.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { type DeletedOffset, deleteGroup, deleteGroupOffsets } from '../../../client/groups.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
 import type { PrintLine } from '../../kit/print-line.ts';
 import { parseTopicArgument } from './scope.ts';

@@ -1,8 +1,8 @@
 /** `--describe`: offsets and lag, members, or state and coordinator of groups. */
-import { isError, partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { describeGroup, type GroupDescription, type GroupOffset, groupOffsets } from '../../../client/groups.ts';
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { describeGroup, type GroupDescription, type GroupOffset, groupOffsets } from '#client/groups.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import type { Output } from '../../kit/print-line.ts';
 import { membersTable } from './members-table.ts';

@@ -1,4 +1,4 @@
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import { type Option, OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import { columnWidth, tableRow } from './table.ts';
 

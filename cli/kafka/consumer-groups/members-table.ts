@@ -1,6 +1,6 @@
-import { byTopic } from '../../../client/call-leaders.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import type { GroupDescription, GroupMemberDescription } from '../../../client/groups.ts';
+import { byTopic } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { GroupDescription, GroupMemberDescription } from '#client/groups.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 
 interface Column {

@@ -1,6 +1,6 @@
 /** Offsets as `--export` prints and `--from-file` reads them: `topic,partition,offset`, with the group in front if there are several. */
 import { readFileSync } from 'node:fs';
-import type { CommittedOffset } from '../../../client/group-member.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
 import { GroupCommandFailure } from './failure.ts';
 
 export type GroupPlans = ReadonlyMap<string, readonly CommittedOffset[]>;

@@ -1,10 +1,10 @@
 /** Computes a group's target offsets for each `--reset-offsets` scenario. */
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import type { CommittedOffset } from '../../../client/group-member.ts';
-import { groupOffsets } from '../../../client/groups.ts';
-import type { OffsetSpec } from '../../../client/list-offsets.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
+import { groupOffsets } from '#client/groups.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { durationMs } from '../../kit/duration.ts';
 import { dateTimeMs } from '../../kit/java-time.ts';

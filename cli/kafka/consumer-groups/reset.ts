@@ -1,10 +1,10 @@
 /** `--reset-offsets`: computes each group's new offsets, and commits them with `--execute`. */
 
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
+import { describeGroup, groupOffsets, setGroupOffsets } from '#client/groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import type { CommittedOffset } from '../../../client/group-member.ts';
-import { describeGroup, groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import type { Output } from '../../kit/print-line.ts';
 import { type GroupPlans, offsetsToCsv, readOffsetsFile } from './offsets-csv.ts';

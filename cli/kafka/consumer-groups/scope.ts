@@ -1,7 +1,7 @@
 /** The partitions that `--topic` names. */
-import type { Client } from '../../../client/client.ts';
-import type { KnownTopic, TopicPartition } from '../../../client/cluster.ts';
-import { KafkaError } from '../../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic, TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
 import { OptionError } from '../../kit/option-parser.ts';
 import { GroupCommandFailure } from './failure.ts';
 

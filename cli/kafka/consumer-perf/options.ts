@@ -1,6 +1,6 @@
 /** The command line of `kafka-consumer-perf-test.sh`. */
-import type { ReaderSettings } from '../../../client/reader.ts';
-import type { ConnectSettings } from '../../../client/settings.ts';
+import type { ReaderSettings } from '#client/reader.ts';
+import type { ConnectSettings } from '#client/settings.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../../kit/client-settings.ts';
 import { clientSettings } from '../../kit/connect.ts';

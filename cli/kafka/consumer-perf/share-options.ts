@@ -1,6 +1,6 @@
 /** The command line of `kafka-share-consumer-perf-test.sh`. */
-import type { ConnectSettings } from '../../../client/settings.ts';
-import type { ShareConsumerSettings } from '../../../client/share/consumer.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import type { ShareConsumerSettings } from '#client/share/consumer.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../../kit/client-settings.ts';
 import { clientSettings } from '../../kit/connect.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readInt16, readInt32, readInt64, readUint32 } from '#engine/protocol/records/big-endian.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { FileWindow } from '../../kit/file-window.ts';
 import type { TextOutput } from '../../kit/text-output.ts';

@@ -1,7 +1,7 @@
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { metadataVersionFeature, metadataVersionName } from '../../../engine/protocol/features.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { metadataVersionFeature, metadataVersionName } from '#engine/protocol/features.ts';
 import { kafkaVersion } from '../../kit/option-program.ts';
 
 /** A line for each feature that the node supports. Throws KafkaError. */

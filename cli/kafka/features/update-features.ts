@@ -1,8 +1,8 @@
-import type { Client } from '../../../client/client.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorMessage } from '../../../engine/protocol/errors.ts';
-import { defaultFeatureLevel, features, metadataVersionFeature } from '../../../engine/protocol/features.ts';
-import type { UpdateFeaturesResponse } from '../../../engine/protocol/generated/update-features-response.js';
+import type { Client } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorMessage } from '#engine/protocol/errors.ts';
+import { defaultFeatureLevel, features, metadataVersionFeature } from '#engine/protocol/features.ts';
+import type { UpdateFeaturesResponse } from '#engine/protocol/generated/update-features-response.js';
 import type { Arguments } from '../../kit/argument-parser.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { parseFeatureLevel, releaseMetadataVersion } from '../../kit/storage/feature-levels.ts';

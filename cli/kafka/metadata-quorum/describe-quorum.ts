@@ -1,8 +1,8 @@
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { zeroUuid } from '../../../engine/base/brands.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { DescribeQuorumResponse } from '../../../engine/protocol/generated/describe-quorum-response.js';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeQuorumResponse } from '#engine/protocol/generated/describe-quorum-response.js';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Servers } from '../../kit/connect.ts';
 import { describeCluster } from '../../kit/describe-cluster.ts';

@@ -1,6 +1,6 @@
 /** The command line of `kafka-producer-perf-test.sh`. */
-import type { ProducerSettings } from '../../../client/producer.ts';
-import type { ConnectSettings } from '../../../client/settings.ts';
+import type { ProducerSettings } from '#client/producer.ts';
+import type { ConnectSettings } from '#client/settings.ts';
 import { type Argument, type Arguments, parseArguments, type Subcommand } from '../../kit/argument-parser.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';

@@ -1,9 +1,9 @@
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { type DescribedTopic, describeTopics } from '#client/describe-topics.ts';
+import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { type DescribedTopic, describeTopics } from '../../../client/describe-topics.ts';
-import { KafkaError } from '../../../client/errors.ts';
 import { findDirectories, replicasOf } from './directories.ts';
 import { anyDirectory, type PartitionAssignment } from './plan.ts';
 

@@ -1,11 +1,11 @@
 /** Finds and changes the log directories of replicas. */
 
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { anyDirectory, type PartitionAssignment } from './plan.ts';
 

@@ -1,8 +1,8 @@
 /** Starts the reassignments in a plan. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { alterReassignments, listReassignments } from '../../../client/reassignments.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { currentAssignments } from './current-places.ts';

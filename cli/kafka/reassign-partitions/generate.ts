@@ -1,9 +1,9 @@
 /** Proposes a plan that spreads the partitions of topics over brokers. */
 
+import type { Client } from '#client/client.ts';
 import { type PlaceableBrokers, placeReplicas } from '#engine/controller/placement.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { Client } from '../../../client/client.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import { findTopics, requireTopic, withDirectories } from './current-places.ts';

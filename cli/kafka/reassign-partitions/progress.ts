@@ -1,7 +1,7 @@
 /** Verifies and cancels a plan's reassignments. */
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { alterReassignments, listReassignments } from '../../../client/reassignments.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import type { PrintLine } from '../../kit/print-line.ts';
 import { findTopics, replicasIn } from './current-places.ts';
 import {

@@ -1,10 +1,10 @@
 /** Reassignment throttles (KIP-73, KIP-113): rates in broker configs, and throttled replicas in topic configs. */
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import type { OngoingReassignment } from '../../../client/reassignments.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import type { OngoingReassignment } from '#client/reassignments.ts';
 import { throttledLists, throttledRates } from '../../../operations/throttle-configs.ts';
 import { replicasOf } from './directories.ts';
 import type { PartitionAssignment } from './plan.ts';

@@ -1,6 +1,6 @@
-import type { Client } from '../../../client/client.ts';
-import { NoResponse, throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { NoResponse, throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FetchedReplica, PartitionReplicas } from './partition-replicas.ts';
 
 /** This replica ID may fetch from any replica without being treated as a follower. */

@@ -1,5 +1,5 @@
-import { batchCrc, batchLastOffset } from '../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
+import { batchCrc, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
 
 /** One replica's response. */
 export interface FetchedReplica {

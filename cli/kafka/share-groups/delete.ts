@@ -1,9 +1,10 @@
 /** `--delete` and `--delete-offsets`. */
+
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { deleteGroup } from '#client/groups.ts';
+import { deleteShareGroupOffsets } from '#client/share-groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { deleteGroup } from '../../../client/groups.ts';
-import { deleteShareGroupOffsets } from '../../../client/share-groups.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
 import type { Output } from '../../kit/print-line.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';

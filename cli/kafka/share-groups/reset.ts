@@ -1,10 +1,11 @@
 /** `--reset-offsets`: computes a group's new start offsets, and applies them with `--execute`. */
+
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { PartitionOffset } from '#client/delete-records.ts';
+import { KafkaError } from '#client/errors.ts';
+import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { PartitionOffset } from '../../../client/delete-records.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import type { Output } from '../../kit/print-line.ts';

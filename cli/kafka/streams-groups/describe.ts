@@ -1,9 +1,10 @@
 /** `--describe`: lag, members, state or topology of streams groups. */
+
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { findCoordinator, groupOffsets } from '#client/groups.ts';
+import { describeStreamsGroup, partitionsOfTasks } from '#client/streams-groups.ts';
 import type { Assignment, DescribedGroup, Member } from '#engine/protocol/generated/streams-group-describe-response.js';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { findCoordinator, groupOffsets } from '../../../client/groups.ts';
-import { describeStreamsGroup, partitionsOfTasks } from '../../../client/streams-groups.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import type { Output } from '../../kit/print-line.ts';
 import { type Column, tableOf } from '../share-groups/describe.ts';

@@ -1,7 +1,7 @@
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { internalTopicsOf } from '#client/streams-groups.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/streams-group-describe-response.js';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { internalTopicsOf } from '../../../client/streams-groups.ts';
 import type { Output } from '../../kit/print-line.ts';
 
 const internalEnding =

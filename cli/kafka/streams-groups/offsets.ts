@@ -1,12 +1,13 @@
 /** `--reset-offsets` and `--delete-offsets`. */
+
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
+import { groupOffsets, setGroupOffsets } from '#client/groups.ts';
+import { describeStreamsGroup, inputTopicsOf } from '#client/streams-groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/streams-group-describe-response.js';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import type { CommittedOffset } from '../../../client/group-member.ts';
-import { groupOffsets, setGroupOffsets } from '../../../client/groups.ts';
-import { describeStreamsGroup, inputTopicsOf } from '../../../client/streams-groups.ts';
 import { thrownText } from '../../kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
 import type { Output } from '../../kit/print-line.ts';

@@ -1,9 +1,9 @@
 /** Creates, alters and deletes topics. */
 
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';

@@ -1,13 +1,13 @@
 /** Shows topics with their partitions and configs. */
 
+import type { Client } from '#client/client.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import type { DescribedPartition, DescribedTopic } from '#client/describe-topics.ts';
+import { describeTopicById, describeTopics } from '#client/describe-topics.ts';
+import { listReassignments, type OngoingReassignment } from '#client/reassignments.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import { isUuid } from '#engine/protocol/uuid.ts';
-import type { Client } from '../../../client/client.ts';
-import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import type { DescribedPartition, DescribedTopic } from '../../../client/describe-topics.ts';
-import { describeTopicById, describeTopics } from '../../../client/describe-topics.ts';
-import { listReassignments, type OngoingReassignment } from '../../../client/reassignments.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { matchingTopics } from './matching-topics.ts';

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { basename, resolve } from 'node:path';
+import { isCommand } from '#bin/command-words.js';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import { isPortable } from '#native/portable.ts';
-import { isCommand } from '../../../bin/command-words.js';
 import { CommandError } from '../command-error.ts';
 
 export interface ProcessLine {

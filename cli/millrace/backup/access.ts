@@ -1,9 +1,9 @@
 /** Reads the cluster state that a backup holds besides topics and groups. */
-import { describeAcls } from '../../../client/acls.ts';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { allQuotas } from '../../../client/quotas.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { allQuotas } from '#client/quotas.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { AccessPart, UserCredential } from '../../../operations/backup/manifest.ts';
 
 export const noAccess: AccessPart = { acls: null, users: [], quotas: [] };

@@ -3,7 +3,7 @@
  * its segments pass the same checks as those of an earlier backup.
  */
 import { hash } from 'node:crypto';
-import { StoreError } from '../../../engine/base/object-store.ts';
+import { StoreError } from '#engine/base/object-store.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import type { Checkpoint, CheckpointedPartition, Manifest } from '../../../operations/backup/manifest.ts';

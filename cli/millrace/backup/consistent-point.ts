@@ -6,18 +6,18 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isError, type Outcome } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import type { FoundOffset } from '../../../client/list-offsets.ts';
-import { readRecords } from '../../../client/read-records.ts';
-import { isRetriable } from '../../../client/with-retries.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { isSystemTopic } from '../../../engine/metadata/image/states.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { maxCommitHoldMs } from '../../../engine/protocol/private-api-keys.ts';
-import { decodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
+import { isError, type Outcome } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import type { FoundOffset } from '#client/list-offsets.ts';
+import { readRecords } from '#client/read-records.ts';
+import { isRetriable } from '#client/with-retries.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { maxCommitHoldMs } from '#engine/protocol/private-api-keys.ts';
+import { decodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
 import { type BackupReadContext, LogTruncated, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';

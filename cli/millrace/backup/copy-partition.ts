@@ -1,15 +1,15 @@
 /** Copies one partition up to an end offset. */
 import { randomBytes } from 'node:crypto';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import type { Semaphore } from '../../../engine/base/semaphore.ts';
-import { LeaderEpochs } from '../../../engine/log/leader-epochs.ts';
-import { decodeProducerSnapshot } from '../../../engine/log/producer-snapshot.ts';
-import { ProducerState } from '../../../engine/log/producer-state.ts';
-import * as view from '../../../engine/protocol/records/batch-view.ts';
-import { StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import type { Semaphore } from '#engine/base/semaphore.ts';
+import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
+import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { ProducerState } from '#engine/log/producer-state.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { StoredHeader } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { storedSegment } from '../../../operations/backup/destination.ts';
 import type { PartitionEntry, SegmentEntry } from '../../../operations/backup/manifest.ts';
 import type { TopicPoint } from './consistent-point.ts';

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { sizeText } from '../../../operations/size-text.ts';

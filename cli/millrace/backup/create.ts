@@ -4,13 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '../../../client/client.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { RateLimiter } from '../../../engine/base/rate-limiter.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { Semaphore } from '../../../engine/base/semaphore.ts';
-import { systemClock } from '../../../engine/io/clock.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { RateLimiter } from '#engine/base/rate-limiter.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { Semaphore } from '#engine/base/semaphore.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from '../../../operations/backup/manifest.ts';

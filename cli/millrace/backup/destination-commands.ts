@@ -1,5 +1,5 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
-import { isReadOnlyError } from '../../../engine/base/object-store.ts';
+import { isReadOnlyError } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';

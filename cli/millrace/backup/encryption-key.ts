@@ -1,7 +1,7 @@
 /** Reads the encryption key and checks that it matches a destination. */
 import { createReadStream } from 'node:fs';
-import { listAll, readAll, StoreError } from '../../../engine/base/object-store.ts';
-import { encryptionHeaderBytes, keyIdIn } from '../../../engine/buckets/encrypted-store.ts';
+import { listAll, readAll, StoreError } from '#engine/base/object-store.ts';
+import { encryptionHeaderBytes, keyIdIn } from '#engine/buckets/encrypted-store.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { SettingsError } from '../../kit/command-error.ts';
 

@@ -4,7 +4,7 @@
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listAll, type ObjectStore } from '../../../engine/base/object-store.ts';
+import { listAll, type ObjectStore } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { encodeDocument } from '../../../operations/backup/documents.ts';
 import type { Pin } from '../../../operations/backup/manifest.ts';

@@ -1,13 +1,13 @@
 /** Rebuilds committed offsets and their history from the batches of `__consumer_offsets`. */
-import { readRecords } from '../../../client/read-records.ts';
-import { zeroUuid } from '../../../engine/base/brands.ts';
-import { readEndTransactionMarker } from '../../../engine/log/control-record.ts';
-import { decodeOffsetCommitKey } from '../../../engine/protocol/generated/offset-commit-key.js';
-import { decodeOffsetCommitValue } from '../../../engine/protocol/generated/offset-commit-value.js';
-import { ProtocolError } from '../../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import * as view from '../../../engine/protocol/records/batch-view.ts';
-import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
+import { readRecords } from '#client/read-records.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { readEndTransactionMarker } from '#engine/log/control-record.ts';
+import { decodeOffsetCommitKey } from '#engine/protocol/generated/offset-commit-key.js';
+import { decodeOffsetCommitValue } from '#engine/protocol/generated/offset-commit-value.js';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import type {
   Commit,
   CommitTransaction,

@@ -1,6 +1,6 @@
-import type { ObjectStore } from '../../../engine/base/object-store.ts';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import { openAddress, withKmsKey, withOverrides } from '../../../engine/buckets/open-address.ts';
+import type { ObjectStore } from '#engine/base/object-store.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import { openAddress, withKmsKey, withOverrides } from '#engine/buckets/open-address.ts';
 import { BackupDestination } from '../../../operations/backup/destination.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readPropertiesFile } from '../../kit/properties-file.ts';

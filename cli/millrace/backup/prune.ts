@@ -2,7 +2,7 @@
  * Deletes backups, then every part and segment that no remaining backup references. Manifests are deleted first, so an
  * interrupted prune leaves no incomplete backup.
  */
-import { listAll, StoreError } from '../../../engine/base/object-store.ts';
+import { listAll, StoreError } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';

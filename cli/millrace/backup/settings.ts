@@ -1,10 +1,10 @@
 /** The configuration of topics and groups. */
-import type { Client } from '../../../client/client.ts';
-import { configSource, resourceType } from '../../../client/describe-configs.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { configSource, resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 const namesPerRequest = 250;
 /** Reassignments set these throttles temporarily. They contain node IDs, so they are meaningless in another cluster. */

@@ -1,22 +1,18 @@
 /**
  * Reads a partition exactly as its leader stores it, including markers, aborted records and pending delayed records.
  */
-import type { Client } from '../../../client/client.ts';
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { KafkaError, throwIfError } from '../../../client/errors.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { readerId } from '../../../engine/base/fetch-reader.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { isContradicted } from '../../../engine/protocol/records/batch-neighbours.ts';
-import {
-  batchBaseOffset,
-  batchNextOffset,
-  batchPartitionLeaderEpoch,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { isIntactStoredBatch, StoredHeader } from '../../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { isContradicted } from '#engine/protocol/records/batch-neighbours.ts';
+import { batchBaseOffset, batchNextOffset, batchPartitionLeaderEpoch } from '#engine/protocol/records/batch-view.ts';
+import { isIntactStoredBatch, StoredHeader } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 /** Later versions cannot carry the debugging replica ID. */

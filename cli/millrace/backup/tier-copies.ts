@@ -3,11 +3,11 @@
  * and the copies outlive the tier's own.
  */
 import { extname } from 'node:path/posix';
-import type { Client } from '../../../client/client.ts';
-import { readCatalog } from '../../../client/remote-metadata.ts';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { type RemoteSegment, segmentState } from '../../../engine/remote/segment-metadata.ts';
+import type { Client } from '#client/client.ts';
+import { readCatalog } from '#client/remote-metadata.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { type RemoteSegment, segmentState } from '#engine/remote/segment-metadata.ts';
 import type { SegmentEntry } from '../../../operations/backup/manifest.ts';
 import type { TieredSegment } from './copy-partition.ts';
 

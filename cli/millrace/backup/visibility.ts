@@ -4,15 +4,15 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { describeAcls } from '../../../client/acls.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, throwIfError } from '../../../client/errors.ts';
-import { deniedTopics, deniedTransactionalIds } from '../../../client/listing.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { isSystemTopic } from '../../../engine/metadata/image/states.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
+import { describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { deniedTopics, deniedTransactionalIds } from '#client/listing.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { abbreviateList } from '../restore/notes.ts';
 import { topicPattern } from './topic-patterns.ts';
 

@@ -1,7 +1,7 @@
 /** One run of the benchmark: its clusters, its generator and its results. It cleans up after itself, also on Ctrl-C. */
 import { tmpdir } from 'node:os';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import manifest from '#package.json' with { type: 'json' };
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { sizeText } from '../../../operations/size-text.ts';
 import type { Streams } from '../../kit/command.ts';

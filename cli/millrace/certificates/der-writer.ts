@@ -1,4 +1,4 @@
-import { tags } from '../../../engine/io/tls/der.ts';
+import { tags } from '#engine/io/tls/der.ts';
 
 /** An ASN.1 element in DER. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Uint8Array {

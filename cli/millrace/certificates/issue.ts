@@ -7,10 +7,10 @@ import {
   sign,
   X509Certificate,
 } from 'node:crypto';
-import { addressBytes } from '../../../engine/base/host-address.ts';
-import { tags } from '../../../engine/io/tls/der.ts';
-import { subjectElement } from '../../../engine/io/tls/distinguished-name.ts';
-import { pemText } from '../../../engine/io/tls/pem.ts';
+import { addressBytes } from '#engine/base/host-address.ts';
+import { tags } from '#engine/io/tls/der.ts';
+import { subjectElement } from '#engine/io/tls/distinguished-name.ts';
+import { pemText } from '#engine/io/tls/pem.ts';
 import { der, integer, oid, sequence } from './der-writer.ts';
 
 /** A private key with its certificate, both in PEM. */

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { didYouMean } from '../../../engine/base/similar-word.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { DescribeConfigsResourceResult } from '../../../engine/protocol/generated/describe-configs-response.js';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import { CommandError } from '../../kit/command-error.ts';
 import { type Context, collect, keyAndValue, type Row } from '../context.ts';
 

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import type { IsolationLevel, OffsetSpec } from '../../../client/list-offsets.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import type { RecordReader } from '../../../client/reader.ts';
+import type { Client } from '#client/client.ts';
+import type { IsolationLevel, OffsetSpec } from '#client/list-offsets.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import type { RecordReader } from '#client/reader.ts';
 import { ByteOutput } from '../../kit/byte-output.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, wholeNumber } from '../context.ts';

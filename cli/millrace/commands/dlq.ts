@@ -1,16 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import type { DeadLetterPosition } from '../../../client/dead-letter-format.ts';
-import { replaysTopic } from '../../../client/dead-letter-notes.ts';
-import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '../../../client/dead-letter-replay.ts';
-import {
-  type ConsumedDeadLetter,
-  deadLetterTopics,
-  listDeadLetters,
-  readDeadLetter,
-} from '../../../client/dead-letters.ts';
-import { deniedTopics, listingGaps } from '../../../client/listing.ts';
+import type { Client } from '#client/client.ts';
+import type { DeadLetterPosition } from '#client/dead-letter-format.ts';
+import { replaysTopic } from '#client/dead-letter-notes.ts';
+import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '#client/dead-letter-replay.ts';
+import { type ConsumedDeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '#client/dead-letters.ts';
+import { deniedTopics, listingGaps } from '#client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { type Address, parseAddresses } from '../../../client/addresses.ts';
+import { type Address, parseAddresses } from '#client/addresses.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { clientSettings } from '../../kit/connect.ts';
 import { installation } from '../../kit/installation.ts';

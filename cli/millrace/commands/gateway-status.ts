@@ -1,6 +1,6 @@
 /** Warnings about the schema registry, and about security settings that an upgrade has weakened. */
-import type { Client } from '../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 
 /** Throws KafkaError and NoResponse. */

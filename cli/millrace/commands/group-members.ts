@@ -1,9 +1,9 @@
 /** `millrace group members`, and `millrace group describe` for share groups. */
 import type { Command } from 'commander';
-import { describeAnyGroup } from '../../../client/any-group.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { locksByMember, shareQueues } from '../../../client/share-queues.ts';
+import { describeAnyGroup } from '#client/any-group.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { locksByMember, shareQueues } from '#client/share-queues.ts';
 import type { CommonOptions, Context, Row } from '../context.ts';
 
 export function addMembers(group: Command, context: Context): void {

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { type AnyGroup, describeAnyGroup, setAnyGroupOffsets } from '../../../client/any-group.ts';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
-import type { OffsetSpec } from '../../../client/list-offsets.ts';
-import { listingGaps } from '../../../client/listing.ts';
+import { type AnyGroup, describeAnyGroup, setAnyGroupOffsets } from '#client/any-group.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { deleteGroup, groupOffsets, rebalancesOf } from '#client/groups.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import { listingGaps } from '#client/listing.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Context, Row } from '../context.ts';
 import { parseStartPosition } from './consume.ts';

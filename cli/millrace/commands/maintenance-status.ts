@@ -1,8 +1,8 @@
 /** Ongoing and leftover work of `balance` and `node`, for `millrace status`. */
-import type { Client } from '../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import type { QuorumMember } from '../../../client/quorum.ts';
-import { listReassignments } from '../../../client/reassignments.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import type { QuorumMember } from '#client/quorum.ts';
+import { listReassignments } from '#client/reassignments.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { isMarkedRate } from '../../../operations/balance/marked-throttle.ts';
 import { readDisks } from '../../../operations/balance/survey.ts';

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { mirrorNamePattern } from '../../../engine/base/mirror.ts';
+import { mirrorNamePattern } from '#engine/base/mirror.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import {
   parseLocalRetention,

@@ -1,10 +1,10 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import type { ProducerRecord } from '../../../client/producer.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ProducerRecord } from '#client/producer.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { inputLines } from '../../kit/input-lines.ts';
 import { type Context, collect, keyAndValue, wholeNumber } from '../context.ts';

@@ -1,5 +1,5 @@
 /** The output of `millrace group rebalances`. */
-import type { NamedMembers, PastRebalance } from '../../../engine/protocol/group-calls.ts';
+import type { NamedMembers, PastRebalance } from '#engine/protocol/group-calls.ts';
 import type { CommonOptions, Row } from '../context.ts';
 
 type Cause = 'timedOut' | 'left' | 'joined' | 'other';

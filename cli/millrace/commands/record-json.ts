@@ -3,9 +3,9 @@
  * --json`.
  */
 import { isUtf8 } from 'node:buffer';
-import type { ProducerRecord } from '../../../client/producer.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import { didYouMean } from '../../../engine/base/similar-word.ts';
+import type { ProducerRecord } from '#client/producer.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 /** The timestamp of a record that has none. */

@@ -1,8 +1,8 @@
-import type { Client } from '../../../client/client.ts';
-import { listingGaps } from '../../../client/listing.ts';
-import { registeredBrokers } from '../../../client/registered-brokers.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
+import type { Client } from '#client/client.ts';
+import { listingGaps } from '#client/listing.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { Diagnostic } from '../doctor/advice.ts';
 
 const namedCount = 5;

@@ -1,5 +1,5 @@
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 import type { StatusCheck } from './status-checks.ts';

@@ -1,5 +1,5 @@
 /** The checks whose findings `millrace status` prints as warnings. */
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { describeMembers, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
-import { countUnderReplicated } from '../../../client/under-replicated.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { describeMembers, lostVoters, type QuorumMember } from '#client/quorum.ts';
+import { countUnderReplicated } from '#client/under-replicated.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Context, Row } from '../context.ts';
 import { quorumWarnings } from '../doctor/quorum-warnings.ts';
 import { describeMaintenance, maintenanceLines, twoVotersWarning } from './maintenance-status.ts';

@@ -1,10 +1,10 @@
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import { remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
-import { readTierStatus } from '../../../client/tier-status.ts';
-import { remoteMetadataTopic } from '../../../engine/metadata/image/states.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { type TierProblem, type TierStatus, tierFailureMessages } from '../../../engine/protocol/tier-report.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { remoteMetadataPartitions } from '#client/remote-metadata.ts';
+import { readTierStatus } from '#client/tier-status.ts';
+import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { type TierProblem, type TierStatus, tierFailureMessages } from '#engine/protocol/tier-report.ts';
 import type { Row } from '../context.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 

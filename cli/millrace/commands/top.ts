@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { Command } from 'commander';
-import { NoResponse } from '../../../client/errors.ts';
+import { NoResponse } from '#client/errors.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, cellText, wholeNumber } from '../context.ts';
 import { LiveScreen } from '../top/live-screen.ts';

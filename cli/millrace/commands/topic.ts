@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { countUnderReplicated } from '../../../client/under-replicated.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { countUnderReplicated } from '#client/under-replicated.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { type Context, collect, keyAndValue, type Row, wholeNumber } from '../context.ts';
 
 interface CreateOptions {

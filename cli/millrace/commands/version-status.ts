@@ -1,8 +1,8 @@
 /** The version and commit of each broker, which show how far a rolling upgrade has come. */
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { printable } from '../context.ts';
 
 const timeoutMs = 15_000;

@@ -1,8 +1,8 @@
 /** Connects the commands that reassign replicas or stop nodes. */
 
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { listingGaps } from '../../../client/listing.ts';
+import type { Client } from '#client/client.ts';
+import { listingGaps } from '#client/listing.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { clusterLease } from '../../../operations/lease/cluster-lease.ts';
 import { thisProcess } from '../../../operations/lease/holder.ts';

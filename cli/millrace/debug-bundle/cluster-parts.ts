@@ -1,18 +1,18 @@
 /** The cluster requests of a debug bundle. None of them returns records, credentials or tokens. */
 import { hostname } from 'node:os';
-import type { Client } from '../../../client/client.ts';
-import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { describeAllTopics } from '../../../client/describe-topics.ts';
-import { KafkaError, throwIfError } from '../../../client/errors.ts';
-import { describeGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
-import { listingGaps } from '../../../client/listing.ts';
-import { measureLoad } from '../../../client/load.ts';
-import { quorumRequest } from '../../../client/quorum.ts';
-import { listReassignments } from '../../../client/reassignments.ts';
-import { isLoopback } from '../../../engine/base/host-address.ts';
-import { millraceKeys } from '../../../engine/metadata/config/definitions.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { DescribeConfigsResourceResult } from '../../../engine/protocol/generated/describe-configs-response.js';
+import type { Client } from '#client/client.ts';
+import { type ConfigResource, configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { describeAllTopics } from '#client/describe-topics.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { describeGroup, groupOffsets, rebalancesOf } from '#client/groups.ts';
+import { listingGaps } from '#client/listing.ts';
+import { measureLoad } from '#client/load.ts';
+import { quorumRequest } from '#client/quorum.ts';
+import { listReassignments } from '#client/reassignments.ts';
+import { isLoopback } from '#engine/base/host-address.ts';
+import { millraceKeys } from '#engine/metadata/config/definitions.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import type { Bundle } from './bundle.ts';
 import { hidden } from './secrets.ts';
 

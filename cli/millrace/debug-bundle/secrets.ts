@@ -1,6 +1,6 @@
-import { dynamicOnlyBrokerKeys, nodeKeys } from '../../../engine/metadata/config/definitions.ts';
-import { brokerSynonyms } from '../../../engine/metadata/config/synonyms.ts';
-import { isSensitive } from '../../../engine/metadata/config/types.ts';
+import { dynamicOnlyBrokerKeys, nodeKeys } from '#engine/metadata/config/definitions.ts';
+import { brokerSynonyms } from '#engine/metadata/config/synonyms.ts';
+import { isSensitive } from '#engine/metadata/config/types.ts';
 
 export const hidden = '[hidden]';
 

@@ -1,12 +1,12 @@
 /** `millrace apply`: shows how a cluster differs from the files, and applies the changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, connect } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import type { ConnectSettings } from '../../../client/settings.ts';
-import { digests } from '../../../engine/io/digests.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { parseJaas } from '../../../engine/security/sasl/jaas.ts';
-import { ScramClient } from '../../../engine/security/sasl/scram-client.ts';
+import { type Client, connect } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { digests } from '#engine/io/digests.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { parseJaas } from '#engine/security/sasl/jaas.ts';
+import { ScramClient } from '#engine/security/sasl/scram-client.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { LeaseDenied, type WithLease } from '../../../operations/lease/cluster-lease.ts';
 import type { Lease } from '../../../operations/lease/lease.ts';

@@ -1,6 +1,6 @@
 /** The desired cluster state, independent of the file format. */
-import type { EntityNames } from '../../../client/quotas.ts';
-import { type AclContent, contentOf } from '../../../engine/metadata/acls.ts';
+import type { EntityNames } from '#client/quotas.ts';
+import { type AclContent, contentOf } from '#engine/metadata/acls.ts';
 import {
   type AclOperation,
   type AclResource,
@@ -9,8 +9,8 @@ import {
   aclPermission,
   aclResource,
   wildcard,
-} from '../../../engine/security/acl-codes.ts';
-import type { ScramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
+} from '#engine/security/acl-codes.ts';
+import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Field } from './field.ts';

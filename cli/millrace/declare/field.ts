@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
-import { didYouMean } from '../../../engine/base/similar-word.ts';
+import { didYouMean } from '#engine/base/similar-word.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 const maxFileBytes = 16 * 1024 * 1024;

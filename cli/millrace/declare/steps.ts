@@ -1,5 +1,5 @@
-import type { Client } from '../../../client/client.ts';
-import type { ScramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
+import type { Client } from '#client/client.ts';
+import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import type { DesiredState } from './desired-state.ts';
 import type { Registry } from './registry.ts';
 

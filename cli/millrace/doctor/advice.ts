@@ -1,6 +1,6 @@
 /** Advice for each problem that keeps a client from connecting. */
 import { isIP } from 'node:net';
-import { type Address, addressText } from '../../../client/addresses.ts';
+import { type Address, addressText } from '#client/addresses.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
 import type { ProbeResult } from './probe.ts';
 

@@ -1,12 +1,12 @@
 /** Follows the steps of a connecting client, and explains how to fix the first one that fails. */
 import { isIP } from 'node:net';
-import { type Address, addressText } from '../../../client/addresses.ts';
-import type { KnownBroker } from '../../../client/broker.ts';
-import { connect } from '../../../client/client.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import { describeMembers } from '../../../client/quorum.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { type Address, addressText } from '#client/addresses.ts';
+import type { KnownBroker } from '#client/broker.ts';
+import { connect } from '#client/client.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { describeMembers } from '#client/quorum.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { warningsOf } from '../scrub/warnings.ts';
 import { advertisedListenerAdvice, type Diagnostic, diagnoseProbe, type PropertyLine } from './advice.ts';

@@ -1,4 +1,4 @@
-import { type KerberosCause, kerberosCauses } from '../../../engine/security/sasl/kerberos.ts';
+import { type KerberosCause, kerberosCauses } from '#engine/security/sasl/kerberos.ts';
 
 const servicePrincipal =
   "Clients ask for a ticket for SERVICE/HOST, where SERVICE is `sasl.kerberos.service.name` and HOST is the name that they connect to. That must be the `principal` of the broker's JAAS entry. Check the service name, use the broker's full host name, and look at `rdns` and `dns_canonicalize_hostname` in krb5.conf.";

@@ -2,12 +2,12 @@
 import { lookup } from 'node:dns/promises';
 import { connect as connectPlain } from 'node:net';
 import { connect as connectTls, type PeerCertificate } from 'node:tls';
-import { type Address, addressText } from '../../../client/addresses.ts';
-import { KnownBroker } from '../../../client/broker.ts';
-import type { ConnectionOptions } from '../../../client/connection.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import type { ConnectSettings } from '../../../client/settings.ts';
-import { TlsClient } from '../../../engine/io/net/tls-client.ts';
+import { type Address, addressText } from '#client/addresses.ts';
+import { KnownBroker } from '#client/broker.ts';
+import type { ConnectionOptions } from '#client/connection.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { TlsClient } from '#engine/io/net/tls-client.ts';
 
 /** The timeout per check, which detects firewalls that drop packets. */
 export const probeTimeoutMs = 5000;

@@ -1,5 +1,5 @@
 /** Warns about unavailable voters, since one more failure may then cost the quorum its majority. */
-import { type LostVoter, lostVoters, type QuorumMember } from '../../../client/quorum.ts';
+import { type LostVoter, lostVoters, type QuorumMember } from '#client/quorum.ts';
 import type { Diagnostic } from './advice.ts';
 
 /** @param server a broker's address, for the commands that the advice names. */

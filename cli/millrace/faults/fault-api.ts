@@ -1,10 +1,10 @@
 /** The HTTP API of `millrace start --faults`: the same as `broker.faults` and `broker.clock`, for other languages. */
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
+import { isAllowedHost } from '#engine/io/net/loopback.ts';
 import type { AddedFault } from '../../../embed/added-fault.ts';
 import type { FaultRule } from '../../../embed/fault-types.ts';
 import type { EmbeddedCluster } from '../../../embed/local-cluster.ts';
-import { isAllowedHost } from '../../../engine/io/net/loopback.ts';
 import { FieldReader } from '../../../faults/field-reader.ts';
 
 const maxBodyBytes = 64 * 1024;

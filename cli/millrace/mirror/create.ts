@@ -1,7 +1,7 @@
 /** `millrace mirror create` and `alter` */
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import type { ClientProperties, MirrorDefinition } from '../../../engine/base/mirror.ts';
+import type { Client } from '#client/client.ts';
+import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
 import { registryTokenKey, registryUserKey } from '../../../mirror/sync/source-connection.ts';
 import {
   changeMirror,

@@ -3,8 +3,8 @@
  * other's work.
  */
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { isTopicStopped, type MirrorDefinition } from '../../../engine/base/mirror.ts';
+import type { Client } from '#client/client.ts';
+import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { changeMirror, requireCurrentLevel } from '../../../operations/mirror/definitions.ts';

@@ -1,8 +1,8 @@
 /** Converts the flags of `check`, `create` and `alter` into mirror options and client properties. */
 import type { Command } from 'commander';
-import { isError } from '../../../client/call-leaders.ts';
-import { connect } from '../../../client/client.ts';
-import type { ClientProperties } from '../../../engine/base/mirror.ts';
+import { isError } from '#client/call-leaders.ts';
+import { connect } from '#client/client.ts';
+import type { ClientProperties } from '#engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { CommonOptions, Context } from '../context.ts';

@@ -1,7 +1,7 @@
 /** `millrace mirror pause`, `resume`, `unfence` and `delete` */
 import type { Command } from 'commander';
-import { preparePromotion } from '../../../client/mirrors.ts';
-import { isTopicStopped, type MirrorDefinition } from '../../../engine/base/mirror.ts';
+import { preparePromotion } from '#client/mirrors.ts';
+import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
 import { topicSelection } from '../../../mirror/sync/selection.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';

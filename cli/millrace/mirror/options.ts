@@ -1,8 +1,8 @@
 /** Parses mirror options from flags and declaration files. Parsers throw InvalidArgumentError. */
 import { InvalidArgumentError } from 'commander';
-import { addressText, parseAddresses } from '../../../client/addresses.ts';
-import { JavaPattern } from '../../../engine/base/java-pattern/java-pattern.ts';
-import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
+import { addressText, parseAddresses } from '#client/addresses.ts';
+import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
+import { PatternError } from '#engine/base/java-pattern/nodes.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readTime } from '../restore/time.ts';

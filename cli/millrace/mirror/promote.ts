@@ -1,8 +1,8 @@
 /** `millrace mirror promote` */
 import type { Command } from 'commander';
-import { type MirrorDefinition, mirrorLevel } from '../../../engine/base/mirror.ts';
-import { anyOf, hasOwnRetention } from '../../../engine/base/mirror-selection.ts';
-import type { Waivers } from '../../../engine/protocol/mirror-report.ts';
+import { type MirrorDefinition, mirrorLevel } from '#engine/base/mirror.ts';
+import { anyOf, hasOwnRetention } from '#engine/base/mirror-selection.ts';
+import type { Waivers } from '#engine/protocol/mirror-report.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { surveyBrokers } from '../../../operations/mirror/brokers.ts';

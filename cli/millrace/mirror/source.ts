@@ -1,14 +1,14 @@
 /** Connects the CLI to a mirror's source cluster, with the same client properties that the brokers use. */
 import { unescape as decoded } from 'node:querystring';
-import { isError } from '../../../client/call-leaders.ts';
-import { type Client, connect } from '../../../client/client.ts';
-import { trimmed } from '../../../client/client-properties.ts';
-import { NoResponse } from '../../../client/errors.ts';
-import type { ClientProperties, MirrorDefinition } from '../../../engine/base/mirror.ts';
-import { KeyStoreError } from '../../../engine/io/tls/store-error.ts';
-import { ConfigError } from '../../../engine/metadata/config/types.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { ApiVersionsResponse } from '../../../engine/protocol/generated/api-versions-response.js';
+import { isError } from '#client/call-leaders.ts';
+import { type Client, connect } from '#client/client.ts';
+import { trimmed } from '#client/client-properties.ts';
+import { NoResponse } from '#client/errors.ts';
+import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
+import { KeyStoreError } from '#engine/io/tls/store-error.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import { portableProperties, registryUserKey, sourceSettings } from '../../../mirror/sync/source-connection.ts';
 import { type MirrorOptions, needsProperties } from '../../../operations/mirror/definitions.ts';
 import { CommandError, SettingsError } from '../../kit/command-error.ts';

@@ -1,6 +1,6 @@
 /** `millrace mirror status` */
 import type { Command } from 'commander';
-import type { SyncReport } from '../../../engine/protocol/mirror-report.ts';
+import type { SyncReport } from '#engine/protocol/mirror-report.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
 import { countText } from '../../../operations/count-text.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';

@@ -1,12 +1,12 @@
 /** `millrace mirror verify`. It is a client of both clusters, and changes neither. */
 
 import type { Command } from 'commander';
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { zeroUuid } from '../../../engine/base/brands.ts';
-import { mirrorNameKey } from '../../../engine/base/mirror.ts';
-import { anyOf } from '../../../engine/base/mirror-selection.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
 import { configValue } from '../../../mirror/sync/described-topics.ts';
 import { groupSelection, schemasTopic, topicSelection } from '../../../mirror/sync/selection.ts';
 import { requestsAtOnce } from '../../../operations/backup/in-parallel.ts';

@@ -1,4 +1,4 @@
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import { lacksMirroring } from '../../../operations/mirror/brokers.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import { type MirrorStatus, readMirrorStatuses } from '../../../operations/mirror/status.ts';

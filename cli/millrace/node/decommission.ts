@@ -1,7 +1,8 @@
 /** `millrace node drain`: reassigns a node's partitions, and can then decommission the node. */
+
+import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, throwIfError } from '../../../client/errors.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { countText } from '../../../operations/count-text.ts';

@@ -1,7 +1,8 @@
 /** Adds and removes voters (KIP-853). */
+
+import { KafkaError } from '#client/errors.ts';
+import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { lostVoters, type QuorumMember } from '../../../client/quorum.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isCaughtUp, votersIn } from '../../../operations/node/safety.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';

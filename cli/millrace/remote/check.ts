@@ -1,9 +1,9 @@
 // `millrace remote check`.
 
-import type { Client } from '../../../client/client.ts';
-import { listingGaps } from '../../../client/listing.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { DirectoryStore } from '../../../engine/buckets/directory-store.ts';
+import type { Client } from '#client/client.ts';
+import { listingGaps } from '#client/listing.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { DirectoryStore } from '#engine/buckets/directory-store.ts';
 import { folders } from '../../../operations/backup/destination.ts';
 import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';

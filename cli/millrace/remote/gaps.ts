@@ -1,10 +1,10 @@
 // Finds the offsets of tiered partitions that are neither on disk nor listed in `__remote_log_metadata`.
-import type { Client } from '../../../client/client.ts';
-import type { OffsetSpec } from '../../../client/list-offsets.ts';
-import { readCatalog } from '../../../client/remote-metadata.ts';
-import type { Catalog } from '../../../engine/remote/catalog.ts';
-import { type InclusiveRange, provenLogStart } from '../../../engine/remote/missing-offsets.ts';
-import { segmentState, type TieredPartition } from '../../../engine/remote/segment-metadata.ts';
+import type { Client } from '#client/client.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import { readCatalog } from '#client/remote-metadata.ts';
+import type { Catalog } from '#engine/remote/catalog.ts';
+import { type InclusiveRange, provenLogStart } from '#engine/remote/missing-offsets.ts';
+import { segmentState, type TieredPartition } from '#engine/remote/segment-metadata.ts';
 
 export interface Gap extends TieredPartition, InclusiveRange {}
 

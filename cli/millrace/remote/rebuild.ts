@@ -1,14 +1,14 @@
 // `millrace remote rebuild`.
 
-import type { Client } from '../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { listingGaps } from '../../../client/listing.ts';
-import { writeRemoteEvents } from '../../../client/remote-metadata.ts';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import type { SegmentName, SegmentStore } from '../../../engine/base/segment-store.ts';
-import { finishedEvents } from '../../../engine/remote/metadata-records.ts';
-import { overlap } from '../../../engine/remote/missing-offsets.ts';
-import { type RemoteSegment, segmentState, type TieredPartition } from '../../../engine/remote/segment-metadata.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { listingGaps } from '#client/listing.ts';
+import { writeRemoteEvents } from '#client/remote-metadata.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import type { SegmentName, SegmentStore } from '#engine/base/segment-store.ts';
+import { finishedEvents } from '#engine/remote/metadata-records.ts';
+import { overlap } from '#engine/remote/missing-offsets.ts';
+import { type RemoteSegment, segmentState, type TieredPartition } from '#engine/remote/segment-metadata.ts';
 import { inChunks } from '../../../operations/in-chunks.ts';
 import type { Context } from '../context.ts';
 import { isWrittenBy, type TierView } from './compare.ts';

@@ -1,12 +1,12 @@
 // Reads the cluster's remote log metadata, and opens the store named in a broker config.
-import type { Client } from '../../../client/client.ts';
-import { readCatalog, remoteMetadataPartitions } from '../../../client/remote-metadata.ts';
-import { StoreError } from '../../../engine/base/object-store.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
-import { StoreSettingsError } from '../../../engine/buckets/store-settings.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { type TieredPartition, tieredKey } from '../../../engine/remote/segment-metadata.ts';
+import type { Client } from '#client/client.ts';
+import { readCatalog, remoteMetadataPartitions } from '#client/remote-metadata.ts';
+import { StoreError } from '#engine/base/object-store.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
+import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { type TieredPartition, tieredKey } from '#engine/remote/segment-metadata.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { readPropertiesFile } from '../../kit/properties-file.ts';
 import { keyAndValue } from '../context.ts';

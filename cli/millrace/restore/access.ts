@@ -1,12 +1,12 @@
 /** Restores users, quotas and ACLs. Existing entries are never changed. */
 
-import { aclKey, createAcls, describeAcls } from '../../../client/acls.ts';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { allQuotas, changeQuotas, type EntityLimits } from '../../../client/quotas.ts';
-import { describeCredentials } from '../../../client/scram-credentials.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { AclContent } from '../../../engine/security/acl-filter.ts';
+import { aclKey, createAcls, describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { allQuotas, changeQuotas, type EntityLimits } from '#client/quotas.ts';
+import { describeCredentials } from '#client/scram-credentials.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 import type { AccessPart, UserCredential } from '../../../operations/backup/manifest.ts';
 import { changesPerRequest, inChunks } from '../../../operations/in-chunks.ts';
 

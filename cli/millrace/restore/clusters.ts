@@ -3,7 +3,7 @@
  * empty one.
  */
 
-import { restoreEpochStep } from '../../../engine/base/restore.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';

@@ -1,8 +1,8 @@
 /** `millrace backup restore`: disaster recovery of a whole cluster, or a point-in-time restore of some topics. */
 
 import type { Command } from 'commander';
-import type { Client } from '../../../client/client.ts';
-import { isReadOnlyError } from '../../../engine/base/object-store.ts';
+import type { Client } from '#client/client.ts';
+import { isReadOnlyError } from '#engine/base/object-store.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import { CommandError } from '../../kit/command-error.ts';

@@ -1,7 +1,7 @@
 /** Adapts a backed-up topic's config to the target cluster. Pure. */
-import { mirrorNameKey, mirrorStartKey, sourceEpochKey, sourceTopicIdKey } from '../../../engine/base/mirror.ts';
-import { restoreKey } from '../../../engine/base/restore.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
+import { mirrorNameKey, mirrorStartKey, sourceEpochKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
 import type { TopicEntry } from '../../../operations/backup/manifest.ts';
 import { timeText } from './time.ts';
 

@@ -1,6 +1,6 @@
 /** Executes a restore plan. Topics are opened last, so an interrupted restore can resume at any point. */
-import type { Client } from '../../../client/client.ts';
-import { withRetries } from '../../../client/with-retries.ts';
+import type { Client } from '#client/client.ts';
+import { withRetries } from '#client/with-retries.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import { inChunks } from '../../../operations/in-chunks.ts';

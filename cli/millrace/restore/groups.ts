@@ -1,13 +1,13 @@
 /** The offsets and configurations of groups. */
 
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import type { Client } from '../../../client/client.ts';
-import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { commitOffsets } from '../../../client/groups.ts';
-import { setShareGroupOffsets } from '../../../client/share-groups.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { commitOffsets } from '#client/groups.ts';
+import { setShareGroupOffsets } from '#client/share-groups.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupOffset } from '../../../operations/backup/manifest.ts';
 import type { Position } from './commits.ts';
 

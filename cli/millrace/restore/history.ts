@@ -1,5 +1,5 @@
 /** The records of one partition in one or two backups. */
-import type { SegmentEpoch } from '../../../engine/base/segment-store.ts';
+import type { SegmentEpoch } from '#engine/base/segment-store.ts';
 import type { OpenTransaction, PartitionEntry, SegmentEntry } from '../../../operations/backup/manifest.ts';
 import type { OffsetInterval } from './differences.ts';
 

@@ -1,18 +1,18 @@
 /** Instant restore: a backup's segments become tiered segments of the new topic without being copied. */
 
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { fetchStored } from '../../../client/read-stored.ts';
-import { readCatalog, writeRemoteEvents } from '../../../client/remote-metadata.ts';
-import { backOff } from '../../../client/with-retries.ts';
-import { isReadOnlyError } from '../../../engine/base/object-store.ts';
-import { borrowedMetadata } from '../../../engine/buckets/custom-metadata.ts';
-import { SystemRandom } from '../../../engine/io/random.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { randomUuid } from '../../../engine/protocol/uuid.ts';
-import { finishedEvents } from '../../../engine/remote/metadata-records.ts';
-import { type RemoteSegment, segmentState } from '../../../engine/remote/segment-metadata.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { fetchStored } from '#client/read-stored.ts';
+import { readCatalog, writeRemoteEvents } from '#client/remote-metadata.ts';
+import { backOff } from '#client/with-retries.ts';
+import { isReadOnlyError } from '#engine/base/object-store.ts';
+import { borrowedMetadata } from '#engine/buckets/custom-metadata.ts';
+import { SystemRandom } from '#engine/io/random.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
+import { finishedEvents } from '#engine/remote/metadata-records.ts';
+import { type RemoteSegment, segmentState } from '#engine/remote/segment-metadata.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import type { SegmentEntry } from '../../../operations/backup/manifest.ts';
 import { CommandError } from '../../kit/command-error.ts';

@@ -1,13 +1,13 @@
 /** The steps of a restore, sent to the leader of a partition. */
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { CallOptions, Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { RestoreBatchesRequest } from '../../../engine/protocol/generated/write-txn-markers-request.js';
-import type { RestoreBatchesResponse } from '../../../engine/protocol/generated/write-txn-markers-response.js';
-import { emptyBytes } from '../../../engine/protocol/types.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { CallOptions, Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { RestoreBatchesRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
+import type { RestoreBatchesResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
+import { emptyBytes } from '#engine/protocol/types.ts';
 import { CommandError } from '../../kit/command-error.ts';
 
 export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;

@@ -1,10 +1,10 @@
 /** The only batches that a restore synthesizes. They are deterministic, because a restore may be rerun. */
-import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../../engine/protocol/batch-layout.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import * as view from '../../../engine/protocol/records/batch-view.ts';
-import { writeInt32 } from '../../../engine/protocol/records/big-endian.ts';
-import { controlRecordType, endTxnMarkerValue } from '../../../engine/protocol/records/control-records.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { writeInt32 } from '#engine/protocol/records/big-endian.ts';
+import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
+import { checksum } from '#native/checksum.ts';
 import type { ClosingMarker } from './restore-point.ts';
 
 export function markerBatch({ isCommit, ...producer }: ClosingMarker, offset: number, epoch: number, timeMs: number) {

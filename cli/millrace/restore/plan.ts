@@ -1,9 +1,9 @@
 /** Plans a restore without writing anything. */
-import type { Client } from '../../../client/client.ts';
-import { zeroUuid } from '../../../engine/base/brands.ts';
-import { restoreEpochStep } from '../../../engine/base/restore.ts';
-import { isTrue } from '../../../engine/metadata/config/types.ts';
-import type { RestoredTopic } from '../../../engine/protocol/generated/create-topics-request.js';
+import type { Client } from '#client/client.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
+import type { RestoredTopic } from '#engine/protocol/generated/create-topics-request.js';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { SegmentEntry } from '../../../operations/backup/manifest.ts';

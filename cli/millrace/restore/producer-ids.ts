@@ -1,5 +1,5 @@
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
 import { advanceProducerIds } from '../../../operations/producer-ids.ts';
 
 /** For a restore that creates no topic. Returns a warning if the cluster refuses a step, otherwise null. Throws NoResponse. */

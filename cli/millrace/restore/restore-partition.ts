@@ -1,10 +1,10 @@
 /** Restores one partition from its current log end offset to the planned one. */
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { backOff, defaultRetryTimeoutMs } from '../../../client/with-retries.ts';
-import { batchBaseOffset } from '../../../engine/protocol/records/batch-view.ts';
-import { StoredHeader, storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { backOff, defaultRetryTimeoutMs } from '#client/with-retries.ts';
+import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { StoredHeader, storedLastOffset } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { epochAt, epochsOf } from './history.ts';
 import { type StepTarget, sendToLeader } from './leader.ts';

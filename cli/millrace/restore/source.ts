@@ -1,13 +1,13 @@
 /** Reads the batches and the producers of one partition from a backup. */
-import { readAll } from '../../../engine/base/object-store.ts';
-import type { SegmentStore, StoredSegment } from '../../../engine/base/segment-store.ts';
-import { readEndTransactionMarker } from '../../../engine/log/control-record.ts';
-import { decodeProducerSnapshot } from '../../../engine/log/producer-snapshot.ts';
-import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
-import * as view from '../../../engine/protocol/records/batch-view.ts';
-import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { readAll } from '#engine/base/object-store.ts';
+import type { SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
+import { readEndTransactionMarker } from '#engine/log/control-record.ts';
+import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { storedSegment } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import type { SegmentEntry, TopicEntry } from '../../../operations/backup/manifest.ts';

@@ -1,14 +1,14 @@
 /** A restore's queries and controller requests against the target cluster. */
 
 import { randomUUID } from 'node:crypto';
-import type { Client } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { readTierStatus } from '../../../client/tier-status.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { restoreKey } from '../../../engine/base/restore.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
+import { readTierStatus } from '#client/tier-status.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { inChunks } from '../../../operations/in-chunks.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers } from './leader.ts';

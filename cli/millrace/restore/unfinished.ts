@@ -1,8 +1,8 @@
 /** The topics that a restore has created and not opened yet. */
-import type { Client } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import { restoreKey } from '../../../engine/base/restore.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { inChunks } from '../../../operations/in-chunks.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 import { abbreviateList } from './notes.ts';

@@ -1,7 +1,7 @@
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { AlterScrubRequest, PartitionOffsets, ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { AlterScrubRequest, PartitionOffsets, ScrubStatus } from '#engine/protocol/scrub-report.ts';
 
 /** Accepting a loss rewrites a segment, and may wait for another repair. */
 const acceptTimeoutMs = 600_000;

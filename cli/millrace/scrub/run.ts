@@ -1,10 +1,10 @@
 /** `millrace scrub run` and `millrace scrub status`. */
 import { setTimeout } from 'node:timers/promises';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { registeredBrokers } from '../../../client/registered-brokers.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { isUnresolved, type ScrubPass, type ScrubStatus } from '../../../engine/protocol/scrub-report.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { isUnresolved, type ScrubPass, type ScrubStatus } from '#engine/protocol/scrub-report.ts';
 import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { CommonOptions, Context } from '../context.ts';

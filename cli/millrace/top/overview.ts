@@ -1,16 +1,16 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { KafkaError, NoResponse, throwIfError } from '../../../client/errors.ts';
-import { addUp, clientKey, type LoadRates, loadRates, readLoad } from '../../../client/load.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
+import { addUp, clientKey, type LoadRates, loadRates, readLoad } from '#client/load.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type {
   BrokerLoad,
   ClientTraffic,
   GroupTotals,
   PartitionTraffic,
   Traffic,
-} from '../../../engine/protocol/load-report.ts';
+} from '#engine/protocol/load-report.ts';
 
 export interface BrokerOverview {
   readonly node: number;

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { aclResource, constantOf, operationsOn } from '../../../engine/security/acl-codes.ts';
+import { aclResource, constantOf, operationsOn } from '#engine/security/acl-codes.ts';
 import { confirmAction } from '../../agreement.tsx';
 import { callApi, restRoot } from '../../api.ts';
 import { WriteControls } from '../../caller.tsx';

@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
-import { type DurableNames, durableNames, packFiles } from '../../../native-bindings/durable-names.ts';
+import { type DurableNames, durableNames, packFiles } from '#native/durable-names.ts';
 import type { SmallWrite } from '../../base/disk.ts';
 import { remove, unlessAbsent } from './name-operations.ts';
 

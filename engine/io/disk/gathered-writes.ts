@@ -1,4 +1,4 @@
-import { openWriterThread, type WriterThread, writeColumn, writeColumns } from '../../../native-bindings/writes.ts';
+import { openWriterThread, type WriterThread, writeColumn, writeColumns } from '#native/writes.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 

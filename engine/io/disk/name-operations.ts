@@ -2,7 +2,7 @@ import type { Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import { constants } from 'node:os';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
-import { directoryReader, readEntries } from '../../../native-bindings/read-directory.ts';
+import { directoryReader, readEntries } from '#native/read-directory.ts';
 import { assert } from '../../base/assert.ts';
 import { type DirectoryEntry, DiskError, type ReadEntry } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';

@@ -1,4 +1,4 @@
-import { closeDuplicate, duplicateDescriptor } from '../../../native-bindings/descriptors.ts';
+import { closeDuplicate, duplicateDescriptor } from '#native/descriptors.ts';
 import { assert } from '../../base/assert.ts';
 import type { FileRegion } from '../../base/disk.ts';
 import type { RosterMember } from '../../base/roster.ts';

@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import { isPortable } from '../../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { DirectoryHealth } from '../../base/directory-health.ts';

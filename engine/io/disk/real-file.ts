@@ -1,5 +1,5 @@
 import { statfsSync } from 'node:fs';
-import { canQueryPageCache, isCached } from '../../../native-bindings/descriptors.ts';
+import { canQueryPageCache, isCached } from '#native/descriptors.ts';
 import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';

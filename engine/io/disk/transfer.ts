@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import { nativeWriteNow } from '../../../native-bindings/writes.ts';
+import { nativeWriteNow } from '#native/writes.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { systemError } from './errors.ts';
 

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { isPortable } from '../../../native-bindings/portable.ts';
+import { isPortable } from '#native/portable.ts';
 import { BindError } from './bind-error.ts';
 
 /**

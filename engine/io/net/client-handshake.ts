@@ -1,6 +1,6 @@
 import { getSystemErrorName } from 'node:util';
-import { pollIn, pollOut } from '../../../native-bindings/sockets.ts';
-import { tlsFailure, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
+import { pollIn, pollOut } from '#native/sockets.ts';
+import { tlsFailure, wantsRead, wantsWrite } from '#native/tls.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import { type NativeContext, peerCertificate } from './native-tls.ts';
 import type { PendingConnection } from './native-transport.ts';

@@ -1,12 +1,7 @@
 import { Socket } from 'node:net';
-import {
-  closeDuplicate,
-  duplicateDescriptor,
-  offerDescriptor,
-  takeDescriptor,
-} from '../../../native-bindings/descriptors.ts';
+import { closeDuplicate, duplicateDescriptor, offerDescriptor, takeDescriptor } from '#native/descriptors.ts';
 
-export { canDuplicateDescriptors, takeDescriptor } from '../../../native-bindings/descriptors.ts';
+export { canDuplicateDescriptors, takeDescriptor } from '#native/descriptors.ts';
 
 /**
  * The kernel hashes connections across the threads that listen on a port, which distributes a few connections unevenly:

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { canProbeConnections, keepProbing, msSinceAcknowledgement } from '../../../native-bindings/descriptors.ts';
+import { canProbeConnections, keepProbing, msSinceAcknowledgement } from '#native/descriptors.ts';
 import type { OpenProbeConnection } from '../../base/host-line.ts';
 import { descriptorOf } from './hand-over.ts';
 

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
-import { closeDuplicate, takeDescriptor } from '../../../native-bindings/descriptors.ts';
+import { closeDuplicate, takeDescriptor } from '#native/descriptors.ts';
 import { assert } from '../../base/assert.ts';
 import { transportLimits } from '../../base/io-limits.ts';
 import type { Listener, Transport, TransportEvents } from '../../base/transport.ts';

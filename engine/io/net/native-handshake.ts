@@ -1,6 +1,6 @@
 import { getSystemErrorName } from 'node:util';
-import { pollIn, pollOut, watchNothing } from '../../../native-bindings/sockets.ts';
-import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '../../../native-bindings/tls.ts';
+import { pollIn, pollOut, watchNothing } from '#native/sockets.ts';
+import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '#native/tls.ts';
 import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import { peerCertificate } from './native-tls.ts';

@@ -8,7 +8,7 @@ import {
   pollOut,
   pollPeerDone,
   wakerSlot,
-} from '../../../native-bindings/sockets.ts';
+} from '#native/sockets.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { turnTimer } from '../turn-timer.ts';
 import { BufferedReads } from './buffered-reads.ts';

@@ -1,4 +1,4 @@
-import { loadNativeTls, type NativeTls, tlsFailure, tlsVersions } from '../../../native-bindings/tls.ts';
+import { loadNativeTls, type NativeTls, tlsFailure, tlsVersions } from '#native/tls.ts';
 import type { TlsMaterial } from '../../base/tls.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { threadSockets } from './native-sockets.ts';

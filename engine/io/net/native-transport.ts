@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
-import { offerDescriptor } from '../../../native-bindings/descriptors.ts';
-import { piecesAtOnce, pollIn, pollOut, pollPeerDone, watchNothing } from '../../../native-bindings/sockets.ts';
+import { offerDescriptor } from '#native/descriptors.ts';
+import { piecesAtOnce, pollIn, pollOut, pollPeerDone, watchNothing } from '#native/sockets.ts';
 import { assert } from '../../base/assert.ts';
 import { transportLimits } from '../../base/io-limits.ts';
 import {

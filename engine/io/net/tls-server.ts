@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { SecureContext, SecureContextOptions, Server, TLSSocket } from 'node:tls';
-import { verifyPeer, verifyPresence } from '../../../native-bindings/tls.ts';
+import { verifyPeer, verifyPresence } from '#native/tls.ts';
 import { handshakeLimits } from '../../base/io-limits.ts';
 import type { TlsMaterial } from '../../base/tls.ts';
 import { type Handshake, handshakes } from './handshakes.ts';

@@ -1,15 +1,15 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { decodeOffsetCommitKey } from '../../../engine/protocol/generated/offset-commit-key.js';
-import { decodeOffsetCommitValue } from '../../../engine/protocol/generated/offset-commit-value.js';
-import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
-import { ProtocolError } from '../../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import { readCoordinatorPrefix } from '../../../engine/protocol/record-frame.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { decodeOffsetCommitKey } from '#engine/protocol/generated/offset-commit-key.js';
+import { decodeOffsetCommitValue } from '#engine/protocol/generated/offset-commit-value.js';
+import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { readCoordinatorPrefix } from '#engine/protocol/record-frame.ts';
 import { scan } from '../scan.ts';
 
 const offsetsTopic = '__consumer_offsets';

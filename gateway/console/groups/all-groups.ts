@@ -1,14 +1,14 @@
-import { streamsMembers } from '../../../client/any-group.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { assignedPartitions } from '../../../client/consumer-protocol.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import type { CommittedOffset } from '../../../client/group-member.ts';
-import { partitionsOf } from '../../../client/groups.ts';
-import { type ShareOffset, shareOffsetsIn } from '../../../client/share-groups.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { ListedGroup } from '../../../engine/protocol/generated/list-groups-response.js';
-import { ProtocolError } from '../../../engine/protocol/protocol-error.ts';
+import { streamsMembers } from '#client/any-group.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { assignedPartitions } from '#client/consumer-protocol.ts';
+import { throwIfError } from '#client/errors.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
+import { partitionsOf } from '#client/groups.ts';
+import { type ShareOffset, shareOffsetsIn } from '#client/share-groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 
 export interface KnownGroup {
   readonly name: string;

@@ -1,5 +1,5 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
 import type { Ranges } from '../ranges.ts';
 import type { KnownGroup } from './all-groups.ts';
 

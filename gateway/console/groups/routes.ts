@@ -1,10 +1,10 @@
-import { type AnyGroup, describeAnyGroup } from '../../../client/any-group.ts';
-import type { Client } from '../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { deleteGroup, groupOffsets, rebalancesOf } from '../../../client/groups.ts';
-import { locksByMember, shareQueues } from '../../../client/share-queues.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { type AnyGroup, describeAnyGroup } from '#client/any-group.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { deleteGroup, groupOffsets, rebalancesOf } from '#client/groups.ts';
+import { locksByMember, shareQueues } from '#client/share-queues.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';
 import { requiredText } from '../query.ts';

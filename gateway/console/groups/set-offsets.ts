@@ -1,5 +1,5 @@
-import { anyGroupOffsets, setAnyGroupOffsets } from '../../../client/any-group.ts';
-import type { Client } from '../../../client/client.ts';
+import { anyGroupOffsets, setAnyGroupOffsets } from '#client/any-group.ts';
+import type { Client } from '#client/client.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Call } from '../../http/route.ts';
 import { integer, object, optional, type ValueOf } from '../../http/shapes.ts';

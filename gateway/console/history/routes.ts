@@ -1,7 +1,7 @@
-import type { Client } from '../../../client/client.ts';
-import { rebalancesOf } from '../../../client/groups.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { rebalancesOf } from '#client/groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { Route } from '../../http/route.ts';
 import type { ConsoleServices } from '../services.ts';
 import type { TopicTimeline } from './topic-history.ts';

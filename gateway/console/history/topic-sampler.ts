@@ -1,8 +1,8 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import { type Client, connect } from '../../../client/client.ts';
-import { type DescribedTopic, describeAllTopics } from '../../../client/describe-topics.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import type { ConnectSettings } from '../../../client/settings.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import { type Client, connect } from '#client/client.ts';
+import { type DescribedTopic, describeAllTopics } from '#client/describe-topics.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
 import { allGroups, type KnownGroup } from '../groups/all-groups.ts';
 import { progressOf } from '../groups/progress.ts';
 import type { Range } from '../ranges.ts';

@@ -1,6 +1,6 @@
 /** Previews operations for the confirmation dialog. */
-import type { Client } from '../../../client/client.ts';
-import { listReassignments } from '../../../client/reassignments.ts';
+import type { Client } from '#client/client.ts';
+import { listReassignments } from '#client/reassignments.ts';
 import { moveSentence, planJson, shrinkWarnings } from '../../../operations/balance/explain.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { planFor, planSummary } from '../../../operations/balance/once.ts';

@@ -1,6 +1,6 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { mayOnCluster } from '../../../client/permitted.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { mayOnCluster } from '#client/permitted.ts';
 import { balanceOnce, type RunSettings } from '../../../operations/balance/once.ts';
 import { ReassignmentExecutor } from '../../../operations/balance/reassignment-executor.ts';
 import { reassignAsRequested } from '../../../operations/balance/requested.ts';

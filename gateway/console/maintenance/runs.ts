@@ -1,7 +1,7 @@
 /** Operations that outlast their request. They hold the cluster's lease, and run with their caller's permissions. */
 import { randomUUID } from 'node:crypto';
-import { isError } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
+import { isError } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { CommandError } from '../../../operations/command-error.ts';
 import { clusterLease } from '../../../operations/lease/cluster-lease.ts';

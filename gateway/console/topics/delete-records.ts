@@ -1,4 +1,4 @@
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import type { Call } from '../../http/route.ts';
 import { object } from '../../http/shapes.ts';
 import { chosenPartitions } from '../../shared/chosen-partitions.ts';

@@ -1,8 +1,8 @@
-import type { Outcome } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import { describeTopics } from '../../../client/describe-topics.ts';
-import type { FoundOffset } from '../../../client/list-offsets.ts';
-import { countUnderReplicated } from '../../../client/under-replicated.ts';
+import type { Outcome } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import { describeTopics } from '#client/describe-topics.ts';
+import type { FoundOffset } from '#client/list-offsets.ts';
+import { countUnderReplicated } from '#client/under-replicated.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import { allGroups } from '../groups/all-groups.ts';

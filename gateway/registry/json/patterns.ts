@@ -1,6 +1,6 @@
-import { JavaPattern } from '../../../engine/base/java-pattern/java-pattern.ts';
-import { PatternError } from '../../../engine/base/java-pattern/nodes.ts';
-import { PatternEffortError } from '../../../engine/base/java-pattern/run.ts';
+import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
+import { PatternError } from '#engine/base/java-pattern/nodes.ts';
+import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
 
 /** An unanchored match. */
 export type TextMatcher = (text: string) => boolean;

@@ -1,6 +1,6 @@
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { groupOffsets } from '../../../client/groups.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { groupOffsets } from '#client/groups.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { HttpError } from '../../http/http-error.ts';

@@ -1,10 +1,10 @@
-import { partitionName } from '../../../client/call-leaders.ts';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import type { CommittedOffset } from '../../../client/group-member.ts';
-import type { OffsetSpec } from '../../../client/list-offsets.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import type { NamePattern, ReaderSettings, RecordReader } from '../../../client/reader.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import type { CommittedOffset } from '#client/group-member.ts';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import type { NamePattern, ReaderSettings, RecordReader } from '#client/reader.ts';
 import type { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { isWithinShare } from '../../http/fair-share.ts';

@@ -1,6 +1,6 @@
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import type { Producer, ProducerRecord } from '../../../client/producer.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { Producer, ProducerRecord } from '#client/producer.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';

@@ -2,11 +2,11 @@
  * A consumer's connections carry its creator's address. Host-based ACLs may differ if the user later calls from another
  * address, so permissions are rechecked with that caller's own client. Both functions throw KafkaError.
  */
-import type { Client } from '../../../client/client.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { unreadableTopics } from '../../../client/permitted.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { unreadableTopics } from '#client/permitted.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 /** A heartbeat needs Read on the group, and changes nothing for a member that does not exist. */
 export async function requireGroupRead(client: Client, group: string): Promise<void> {

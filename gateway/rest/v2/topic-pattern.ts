@@ -1,5 +1,5 @@
 import { RE2JS, RE2JSSyntaxException } from 're2js';
-import type { NamePattern } from '../../../client/reader.ts';
+import type { NamePattern } from '#client/reader.ts';
 import { HttpError } from '../../http/http-error.ts';
 
 /** Compiles a pattern for whole topic names, which matches in linear time. Throws HttpError. */

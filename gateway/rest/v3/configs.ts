@@ -1,8 +1,8 @@
-import { alterConfigs, type ConfigChanges } from '../../../client/alter-configs.ts';
-import { type ConfigResource, configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { KafkaError } from '../../../client/errors.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { DescribeConfigsResourceResult } from '../../../engine/protocol/generated/describe-configs-response.js';
+import { alterConfigs, type ConfigChanges } from '#client/alter-configs.ts';
+import { type ConfigResource, configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import { HttpError } from '../../http/http-error.ts';
 import { jsonWithList } from '../../http/json-list.ts';
 import { writeJson } from '../../http/json-text.ts';

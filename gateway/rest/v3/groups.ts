@@ -1,15 +1,15 @@
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { KafkaError } from '../../../client/errors.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
 import {
   describeGroup,
   type GroupDescription,
   type GroupMemberDescription,
   type GroupOffset,
   groupOffsets,
-} from '../../../client/groups.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+} from '#client/groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Route } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';

@@ -1,5 +1,5 @@
-import type { KnownPartition } from '../../../client/cluster.ts';
-import { listReassignments, type OngoingReassignment } from '../../../client/reassignments.ts';
+import type { KnownPartition } from '#client/cluster.ts';
+import { listReassignments, type OngoingReassignment } from '#client/reassignments.ts';
 import { HttpError } from '../../http/http-error.ts';
 import type { Route } from '../../http/route.ts';
 import { offsetRangeOf } from '../ends.ts';

@@ -1,5 +1,5 @@
-import type { Delivery } from '../../../client/partition-accumulator.ts';
-import type { Producer } from '../../../client/producer.ts';
+import type { Delivery } from '#client/partition-accumulator.ts';
+import type { Producer } from '#client/producer.ts';
 import { Caller } from '../../http/caller.ts';
 import { HttpError } from '../../http/http-error.ts';
 import { jsonObjects } from '../../http/json-stream.ts';

@@ -1,8 +1,8 @@
-import type { Client } from '../../../client/client.ts';
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { DescribeClusterResponse } from '../../../engine/protocol/generated/describe-cluster-response.js';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
 import { HttpError } from '../../http/http-error.ts';
 import type { Call } from '../../http/route.ts';
 import type { RestServices } from '../v2/topics.ts';

@@ -1,7 +1,7 @@
-import type { KnownTopic } from '../../../client/cluster.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { aclOperation, constantOf } from '../../../engine/security/acl-codes.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { aclOperation, constantOf } from '#engine/security/acl-codes.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import {

@@ -1,11 +1,11 @@
 /** Takes backups in this process, and reads their contents. */
 import assert from 'node:assert/strict';
+import { type CreateOptions, createBackup } from '#cli/millrace/backup/create.ts';
+import { Verifier } from '#cli/millrace/backup/verify.ts';
+import type { Client } from '#client/client.ts';
+import { type ConsumerRecord, readRecords } from '#client/read-records.ts';
 import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
-import { type CreateOptions, createBackup } from '../../../cli/millrace/backup/create.ts';
-import { Verifier } from '../../../cli/millrace/backup/verify.ts';
-import type { Client } from '../../../client/client.ts';
-import { type ConsumerRecord, readRecords } from '../../../client/read-records.ts';
 import { BackupDestination, storedSegment } from '../../../operations/backup/destination.ts';
 import type { Manifest, PartitionEntry } from '../../../operations/backup/manifest.ts';
 import { MemoryBucket } from '../../support/worlds/memory-bucket.ts';

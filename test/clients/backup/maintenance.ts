@@ -6,11 +6,11 @@ import { existsSync, globSync, mkdirSync, readFileSync, statSync, utimesSync, wr
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { pinBackup } from '#cli/millrace/backup/locks.ts';
+import { prune } from '#cli/millrace/backup/prune.ts';
+import { Verifier } from '#cli/millrace/backup/verify.ts';
 import { StoreError } from '#engine/base/object-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
-import { pinBackup } from '../../../cli/millrace/backup/locks.ts';
-import { prune } from '../../../cli/millrace/backup/prune.ts';
-import { Verifier } from '../../../cli/millrace/backup/verify.ts';
 import { BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { killOnExit } from '../../support/nodes/run-command.ts';

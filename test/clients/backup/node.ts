@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import { ownAuthentication, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';

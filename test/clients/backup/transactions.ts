@@ -1,9 +1,9 @@
 /** Backups while transactions run. */
 import assert from 'node:assert/strict';
+import type { Client } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import type { Client } from '../../../client/client.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import { Backups, readPartitions, textOf } from './backups.ts';
 

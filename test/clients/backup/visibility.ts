@@ -1,11 +1,11 @@
 /** Backups by a user who may not see everything. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
+import { connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
-import { createAcls, deleteAcls, describeAcls } from '../../../client/acls.ts';
-import { connect } from '../../../client/client.ts';
 import { ownAuthentication } from '../../support/nodes/sasl-properties.ts';
 import { Backups } from './backups.ts';
 import { client, node } from './node.ts';

@@ -1,9 +1,9 @@
 /** A node advertises exactly the APIs that it serves, with Apache Kafka's version ranges. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { apiKey, apiTable } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
-import { apiKey, apiTable } from '../../../engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tool } from '../../support/apache/apache-tools.ts';
 import { requestFrame, TestConnection } from '../../support/clients/test-connection.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { run } from '../../../cli/millrace/main.ts';
+import { run } from '#cli/millrace/main.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';

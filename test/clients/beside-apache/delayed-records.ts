@@ -1,8 +1,8 @@
 /** Tests Java's producer and consumer with delayed records, a Millrace-only feature. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
-import { groupOffsets } from '../../../client/groups.ts';
+import { connect } from '#client/client.ts';
+import { groupOffsets } from '#client/groups.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tool } from '../../support/apache/apache-tools.ts';
 import { until } from '../../support/nodes/until.ts';

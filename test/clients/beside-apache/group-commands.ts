@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Client, connect } from '../../../client/client.ts';
-import { setGroupOffsets } from '../../../client/groups.ts';
-import type { RecordReader } from '../../../client/reader.ts';
+import { type Client, connect } from '#client/client.ts';
+import { setGroupOffsets } from '#client/groups.ts';
+import type { RecordReader } from '#client/reader.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { type Comparison, compareCommands, type Line } from '../../support/apache/same-command.ts';
 import { ConsumerMember, type Membership, untilShared } from '../../support/clients/consumer-members.ts';

@@ -1,7 +1,7 @@
 /** The job queue on Apache Kafka's broker, which lacks the retry backoff, error messages and delays. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { openQueue, UnrecoverableError } from '../../../embed/queue.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { eventually, until } from '../../support/nodes/until.ts';

@@ -1,13 +1,13 @@
 /** Checks that our share consumer behaves the same against Apache Kafka and Millrace. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../../../cli/millrace/main.ts';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { type Client, connect } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import type { ShareConsumer } from '../../../client/share/consumer.ts';
-import type { LockedRecord } from '../../../client/share/locked-records.ts';
-import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
+import { run } from '#cli/millrace/main.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { type Client, connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import type { ShareConsumer } from '#client/share/consumer.ts';
+import type { LockedRecord } from '#client/share/locked-records.ts';
+import { describeShareGroup, setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { joinAsStreams } from '../../support/clients/streams-member.ts';

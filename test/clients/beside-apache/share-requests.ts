@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '#client/client.ts';
+import { setShareGroupOffsets } from '#client/share-groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorName } from '#engine/protocol/errors.ts';
 import type { ShareFetchResponse } from '#engine/protocol/generated/share-fetch-response.js';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
-import { connect } from '../../../client/client.ts';
-import { setShareGroupOffsets } from '../../../client/share-groups.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { NodeClient } from '../../support/clients/calls.ts';
 import { informed } from '../../support/clients/quorum-calls.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { type Comparison, compareCommands, type Line } from '../../support/apache/same-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';

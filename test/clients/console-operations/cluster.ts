@@ -6,7 +6,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { ClusterNode, freeNodePorts, startAll } from '../../support/nodes/cluster.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { smallGroups } from '../../support/apache/plain-node.ts';
 import { EmbeddedNode } from '../../support/nodes/embedded-node.ts';
 import { byLength } from '../../support/nodes/run-length.ts';

@@ -1,12 +1,12 @@
 /** A real topic and its consumer, which can be made to fail on records. */
 import assert from 'node:assert/strict';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import type { Client } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import type { Producer } from '../../../client/producer.ts';
-import type { ConsumerRecord } from '../../../client/read-records.ts';
-import { readStored } from '../../../client/read-stored.ts';
-import { retryOf } from '../../../client/retries.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import type { Producer } from '#client/producer.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
+import { readStored } from '#client/read-stored.ts';
+import { retryOf } from '#client/retries.ts';
 import { eventually, until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import type { Failure, Kind } from './model.ts';
 

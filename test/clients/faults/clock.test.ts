@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
-import { connect } from '../../../client/client.ts';
-import { describeGroup } from '../../../client/groups.ts';
+import { connect } from '#client/client.ts';
+import { describeGroup } from '#client/groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { startBroker } from '../../../embed/index.ts';
 import { type Job, openQueue } from '../../../embed/queue.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
 import { describeTransaction } from '../../../operations/transactions/coordinated.ts';
 import { eventually } from '../../support/nodes/until.ts';
 

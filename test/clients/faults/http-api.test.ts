@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 
 const millrace = join(import.meta.dirname, '../../../bin/millrace.js');

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Consumer } from '@platformatic/kafka';
 import { Kafka, logLevel } from 'kafkajs';
-import { describeAnyGroup } from '../../../client/any-group.ts';
-import { connect } from '../../../client/client.ts';
-import { findCoordinator } from '../../../client/groups.ts';
+import { describeAnyGroup } from '#client/any-group.ts';
+import { connect } from '#client/client.ts';
+import { findCoordinator } from '#client/groups.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { startCluster } from '../../../embed/index.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
 import { until } from '../../support/nodes/until.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, type TestContext, test } from 'node:test';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { connect } from '../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../client/describe-configs.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { connect } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
 import { startBroker, startCluster } from '../../../embed/index.ts';
 import { type Job, openQueue, UnrecoverableError } from '../../../embed/queue.ts';
-import { deadLetterHeader } from '../../../engine/protocol/dead-letter-headers.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { until } from '../../support/nodes/until.ts';
 

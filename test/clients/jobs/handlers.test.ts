@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { connect } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import { shareGroupOffsets } from '../../../client/share-groups.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { shareGroupOffsets } from '#client/share-groups.ts';
+import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
 import { startBroker } from '../../../embed/index.ts';
 import { type Job, type JobQueueOptions, openQueue, UnrecoverableError } from '../../../embed/queue.ts';
 import type { TopicOptions } from '../../../embed/types.ts';
-import { deadLetterHeader } from '../../../engine/protocol/dead-letter-headers.ts';
 import { until } from '../../support/nodes/until.ts';
 
 const lockMs = 1500;

@@ -1,12 +1,12 @@
 /** The job queue over TLS and SASL, as a user who may use the queue but not configure its group. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createAcls, describeAcls } from '../../../client/acls.ts';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { connect } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
+import { createAcls, describeAcls } from '#client/acls.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { openQueue } from '../../../embed/queue.ts';
-import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
 import { smallGroups } from '../../support/apache/plain-node.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';

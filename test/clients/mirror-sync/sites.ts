@@ -1,15 +1,15 @@
 /** Two secured clusters, in which the mirror's user and the destination's brokers have only the documented ACLs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAcls } from '../../../client/acls.ts';
-import { type Client, connect } from '../../../client/client.ts';
-import { configSource, describeConfigs, resourceType } from '../../../client/describe-configs.ts';
-import { groupOffsets } from '../../../client/groups.ts';
-import { describeMirrors } from '../../../client/mirrors.ts';
-import { alterCredentials } from '../../../client/scram-credentials.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import type { SyncReport, SyncTask } from '../../../engine/protocol/mirror-report.ts';
-import { scramMechanism } from '../../../engine/security/sasl/mechanisms.ts';
+import { createAcls } from '#client/acls.ts';
+import { type Client, connect } from '#client/client.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { groupOffsets } from '#client/groups.ts';
+import { describeMirrors } from '#client/mirrors.ts';
+import { alterCredentials } from '#client/scram-credentials.ts';
+import { withRetries } from '#client/with-retries.ts';
+import type { SyncReport, SyncTask } from '#engine/protocol/mirror-report.ts';
+import { scramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Millrace, propertiesText } from '../../support/nodes/millrace.ts';

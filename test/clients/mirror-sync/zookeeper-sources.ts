@@ -1,10 +1,10 @@
 /** The coordinator with sources that lack topic IDs, group states, stable offsets or group configs. */
 import assert from 'node:assert/strict';
-import { aclKey, createAcls, describeAcls } from '../../../client/acls.ts';
-import { connect } from '../../../client/client.ts';
-import { commitOffsets, groupOffsets } from '../../../client/groups.ts';
-import { withRetries } from '../../../client/with-retries.ts';
-import { sourceTopicIdKey } from '../../../engine/base/mirror.ts';
+import { aclKey, createAcls, describeAcls } from '#client/acls.ts';
+import { connect } from '#client/client.ts';
+import { commitOffsets, groupOffsets } from '#client/groups.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../support/apache/zookeeper-kafka.ts';
 import { longTest } from '../../support/nodes/run-length.ts';
 import { until } from '../../support/nodes/until.ts';

@@ -1,7 +1,7 @@
 /** A cluster as seen by an operator and an application, independent of the mirroring code. */
-import { type Client, connect } from '../../../client/client.ts';
-import { commitOffsets, groupOffsets } from '../../../client/groups.ts';
-import { withRetries } from '../../../client/with-retries.ts';
+import { type Client, connect } from '#client/client.ts';
+import { commitOffsets, groupOffsets } from '#client/groups.ts';
+import { withRetries } from '#client/with-retries.ts';
 import { type Cluster, type ClusterOptions, startCluster } from '../../../embed/index.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { until } from '../../support/nodes/until.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, test } from 'node:test';
-import { mirrorStateTopic } from '../../../engine/base/mirror.ts';
+import { mirrorStateTopic } from '#engine/base/mirror.ts';
 import { untilFailed } from '../../support/clients/mirrored-logs.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { mirrorStartKey } from '../../../engine/base/mirror.ts';
+import { mirrorStartKey } from '#engine/base/mirror.ts';
 import { MirroredPartition } from '../../../mirror/fetch/partition.ts';
 import { StoredProgress } from '../../../mirror/fetch/stored-progress.ts';
 import { fetchedTopic } from '../../../mirror/fetch/topic-settings.ts';

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { BackupMetrics } from '../../../cli/millrace/backup/backup-metrics.ts';
-import { rulesFile } from '../../../cli/millrace/dashboards/alerts.ts';
+import { BackupMetrics } from '#cli/millrace/backup/backup-metrics.ts';
+import { rulesFile } from '#cli/millrace/dashboards/alerts.ts';
 import type { Manifest } from '../../../operations/backup/manifest.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { Scrape } from '../../support/nodes/read-metrics.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deleteGroup, setGroupOffsets } from '#client/groups.ts';
+import { loadRates, readLoad } from '#client/load.ts';
+import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { unreadTime } from '#engine/protocol/unread-times.ts';
-import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
-import { loadRates, readLoad } from '../../../client/load.ts';
-import { setShareGroupOffsets, shareGroupOffsets } from '../../../client/share-groups.ts';
 import { clusterId } from '../../support/nodes/cluster.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import { client, coordinatorOf, createTopic, scrapeUntil } from './cluster.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addUp, loadRates, readLoad } from '../../../client/load.ts';
+import { addUp, loadRates, readLoad } from '#client/load.ts';
 import { client, createTopic, scrapeUntil } from './cluster.ts';
 
 test('a broker counts bytes by partition and client from the first request, excluding replication', async () => {

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rulesFile } from '../../../cli/millrace/dashboards/alerts.ts';
+import { rulesFile } from '#cli/millrace/dashboards/alerts.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { Scrape } from '../../support/nodes/read-metrics.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';

@@ -3,9 +3,9 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { run } from '../../../cli/millrace/main.ts';
-import type { Overview } from '../../../cli/millrace/top/overview.ts';
-import { deleteGroup, setGroupOffsets } from '../../../client/groups.ts';
+import { run } from '#cli/millrace/main.ts';
+import type { Overview } from '#cli/millrace/top/overview.ts';
+import { deleteGroup, setGroupOffsets } from '#client/groups.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { client, cluster, createTopic, millrace } from './cluster.ts';
 

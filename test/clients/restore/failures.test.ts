@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { type Client, connect } from '../../../client/client.ts';
+import { type Client, connect } from '#client/client.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';

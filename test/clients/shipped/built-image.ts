@@ -1,7 +1,7 @@
 /** Builds and unpacks the docker/Dockerfile image, using base images assembled from this machine's files. */
 import { chownSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildah, buildImage, type ImageOptions, imageName } from '../../../tools/release/image.ts';
+import { buildah, buildImage, type ImageOptions, imageName } from '#tools/release/image.ts';
 import type { Skippable } from '../../support/nodes/skip.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { sharedInstallation } from './installation.ts';

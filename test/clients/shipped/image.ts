@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, lstatSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { manifest } from '../../../tools/release/target-packages.ts';
+import { manifest } from '#tools/release/target-packages.ts';
 import { MockAws } from '../../support/nodes/mock-aws.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { type StartContainer, testContainerStarts } from '../container-scenarios.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { makeInstallation } from '../../../tools/release/installation.ts';
-import { runProgram } from '../../../tools/release/run-program.ts';
-import { hostArchitecture } from '../../../tools/release/target-packages.ts';
+import { makeInstallation } from '#tools/release/installation.ts';
+import { runProgram } from '#tools/release/run-program.ts';
+import { hostArchitecture } from '#tools/release/target-packages.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 let [dist, installation]: (string | undefined)[] = [];

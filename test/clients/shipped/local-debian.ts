@@ -1,7 +1,7 @@
 /** A small Debian in a folder, copied from the packages that this machine has. It needs no network. */
 import { copyFileSync, lstatSync, mkdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { runProgram } from '../../../tools/release/run-program.ts';
+import { runProgram } from '#tools/release/run-program.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 const always = ['base-files', 'bash', 'coreutils', 'dash', 'dpkg', 'grep', 'libatomic1', 'libc-bin', 'libstdc++6'];

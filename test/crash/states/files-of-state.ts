@@ -1,11 +1,11 @@
 /** The files of a crash state. Atomically replaced files must have either their old or their new contents. */
 import assert from 'node:assert/strict';
-import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '../../../engine/log/checkpoints.ts';
-import { parseEpochs } from '../../../engine/log/epoch-checkpoint.ts';
-import { partitionDirectoryName } from '../../../engine/log/file-names.ts';
-import { parsePartitionMetadata } from '../../../engine/log/partition-metadata.ts';
-import { decodeMetaProperties } from '../../../engine/quorum/meta-properties.ts';
-import { decodeQuorumState } from '../../../engine/quorum/quorum-state-file.ts';
+import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { parseEpochs } from '#engine/log/epoch-checkpoint.ts';
+import { partitionDirectoryName } from '#engine/log/file-names.ts';
+import { parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
+import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
+import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
 import { ProducerModel } from '../../support/worlds/producer-model.ts';
 
 type Files = Readonly<Record<string, Uint8Array>>;

@@ -3,12 +3,12 @@
  * DeleteRecords, retention, crashes and clean shutdowns.
  */
 import assert from 'node:assert/strict';
-import type { Disk } from '../../../engine/base/disk.ts';
-import { completed, promised } from '../../../engine/base/promised.ts';
-import { checkpointFileNames, cleanShutdownFileName, formatCleanShutdown } from '../../../engine/log/checkpoints.ts';
-import { defaultLogConfig } from '../../../engine/log/config.ts';
-import type { PartitionLog } from '../../../engine/log/partition-log.ts';
-import { batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import { checkpointFileNames, cleanShutdownFileName, formatCleanShutdown } from '#engine/log/checkpoints.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { formatOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';

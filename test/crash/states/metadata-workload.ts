@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Disk } from '../../../engine/base/disk.ts';
-import { correctBitFlips } from '../../../engine/quorum/correct-bit-flips.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import { correctBitFlips } from '#engine/quorum/correct-bit-flips.ts';
 import {
   formatStorage,
   isUnformatted,
@@ -13,8 +13,8 @@ import {
   type LogDirectories,
   loadStorage,
   readBootstrapRecords,
-} from '../../../engine/quorum/kraft-storage.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+} from '#engine/quorum/kraft-storage.ts';
+import { checksum } from '#native/checksum.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';

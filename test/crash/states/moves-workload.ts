@@ -3,7 +3,7 @@
  * shutdowns and crashes.
  */
 import assert from 'node:assert/strict';
-import { batchBaseOffset, batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
+import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { readFrom, testBatch } from '../../support/worlds/log-fixture.ts';

@@ -1,28 +1,28 @@
 /** A node's real storage components, run sequentially without threads on any Disk. */
 
 import assert from 'node:assert/strict';
-import type { Disk } from '../../../engine/base/disk.ts';
-import type { LogConfig } from '../../../engine/base/log-config.ts';
-import { completed } from '../../../engine/base/promised.ts';
-import { Slices } from '../../../engine/base/slices.ts';
-import { LogCheckpoints } from '../../../engine/coordinator/log-checkpoints.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import type { LogConfig } from '#engine/base/log-config.ts';
+import { completed } from '#engine/base/promised.ts';
+import { Slices } from '#engine/base/slices.ts';
+import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import {
   markCleanShutdown,
   type NodeDirectory,
   readCleanShutdown,
   removeCleanShutdown,
-} from '../../../engine/coordinator/log-directories.ts';
-import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
-import { StaleCheckpoints } from '../../../engine/coordinator/stale-checkpoints.ts';
-import { defaultLogConfig } from '../../../engine/log/config.ts';
-import { plainRecordWalk } from '../../../engine/log/validation/walk-records.ts';
-import { RequiredCapacity } from '../../../engine/metadata/columns/required-capacity.ts';
-import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
-import { encodeTopicConfig } from '../../../engine/metadata/topic-config-bytes.ts';
-import { alterLogDirectory } from '../../../engine/replica/alter-log-directory.ts';
-import { Append } from '../../../engine/replica/append.ts';
-import type { Partition } from '../../../engine/replica/partition.ts';
-import { ShardReplicas } from '../../../engine/replica/shard-replicas.ts';
+} from '#engine/coordinator/log-directories.ts';
+import { LogFinder } from '#engine/coordinator/log-finder.ts';
+import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
+import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
+import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
+import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
+import { Append } from '#engine/replica/append.ts';
+import type { Partition } from '#engine/replica/partition.ts';
+import { ShardReplicas } from '#engine/replica/shard-replicas.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { appendSink } from '../../support/worlds/append-sink.ts';
 import { type LogFixture, logFixture } from '../../support/worlds/log-fixture.ts';

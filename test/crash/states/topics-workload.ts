@@ -3,7 +3,7 @@
  * partition.metadata, checkpoint files with many logs, clean shutdowns and crashes.
  */
 import assert from 'node:assert/strict';
-import { batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
+import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { readFrom, testBatch } from '../../support/worlds/log-fixture.ts';

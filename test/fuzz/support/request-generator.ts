@@ -1,6 +1,6 @@
 /** Generates requests from the schemas, with valid values (inferred from field names), boundary values and nonsense. */
-import type { Field, Message } from '../../../tools/generate/schema.ts';
-import { contains } from '../../../tools/generate/version-range.ts';
+import type { Field, Message } from '#tools/generate/schema.ts';
+import { contains } from '#tools/generate/version-range.ts';
 import type { Sample, SampleValue } from '../../golden/message-samples.ts';
 import { integerRanges } from '../../support/samples/integer-ranges.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';

@@ -5,8 +5,8 @@ import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import type { MessageCodec } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { readSchema } from '../../../tools/generate/output.ts';
-import type { Message } from '../../../tools/generate/schema.ts';
+import { readSchema } from '#tools/generate/output.ts';
+import type { Message } from '#tools/generate/schema.ts';
 import { normal } from '../../golden/generated-codec.ts';
 import { FuzzFailure, hex } from './target.ts';
 

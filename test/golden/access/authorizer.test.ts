@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { contentOf, type StandardAcl } from '../../../engine/metadata/acls.ts';
-import { type AclOperation, type AclResource, aclOperation, aclResource } from '../../../engine/security/acl-codes.ts';
-import { Authorizer } from '../../../engine/security/authorizer.ts';
+import { contentOf, type StandardAcl } from '#engine/metadata/acls.ts';
+import { type AclOperation, type AclResource, aclOperation, aclResource } from '#engine/security/acl-codes.ts';
+import { Authorizer } from '#engine/security/authorizer.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { type AccessRequest, randomAcl, randomRequest, userAt } from '../../support/samples/random-acls.ts';

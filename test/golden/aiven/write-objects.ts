@@ -1,7 +1,7 @@
 // Writes objects.json with Aiven's own plugin:  node test/golden/aiven/write-objects.ts CLASSPATH
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openAddress } from '../../../engine/buckets/open-address.ts';
+import { openAddress } from '#engine/buckets/open-address.ts';
 import { JavaCalls } from '../../support/apache/storage-manager.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../../support/samples/aiven-keys.ts';

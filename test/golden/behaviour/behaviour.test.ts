@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readSource, repositoryRoot } from '../../../tools/source-files.ts';
+import { readSource, repositoryRoot } from '#tools/source-files.ts';
 import { waitTimeoutMs } from '../../support/nodes/until.ts';
 import { corrections } from './corrections.ts';
 import { differences, type Outcome, outcomeOf } from './outcome.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { smallGroups } from '../../support/apache/plain-node.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { freePort } from '../../support/nodes/free-port.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '../../../client/client.ts';
+import { connect } from '#client/client.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';

@@ -1,5 +1,5 @@
-import type { Offset } from '../../../engine/base/brands.ts';
-import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
+import type { Offset } from '#engine/base/brands.ts';
+import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 

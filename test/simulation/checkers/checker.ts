@@ -1,6 +1,6 @@
-import type { LeaderEpoch, Offset } from '../../../engine/base/brands.ts';
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
+import type { LeaderEpoch, Offset } from '#engine/base/brands.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import type { LogShadow, ShadowEntry } from '../cluster/log-shadow.ts';
 import type { Assignment, CommitOutcome, GroupCommit, GroupMember, OffsetsRead, Synced } from './group-events.ts';
 

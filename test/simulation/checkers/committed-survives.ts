@@ -1,4 +1,4 @@
-import type { LeaderEpoch, Offset } from '../../../engine/base/brands.ts';
+import type { LeaderEpoch, Offset } from '#engine/base/brands.ts';
 import type { ShadowEntry } from '../cluster/log-shadow.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 

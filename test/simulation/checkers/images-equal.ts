@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import { dumpCommitted } from '../../support/worlds/dump-image.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 

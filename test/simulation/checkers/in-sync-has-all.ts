@@ -1,4 +1,4 @@
-import { unknownSize } from '../../../engine/metadata/columns/partition-runtime.ts';
+import { unknownSize } from '#engine/metadata/columns/partition-runtime.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { dataTopic } from '../workload/records.ts';
 import { InvariantViolated } from './checker.ts';

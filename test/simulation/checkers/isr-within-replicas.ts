@@ -1,4 +1,4 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 interface SeenEpochs {

@@ -1,5 +1,5 @@
-import type { LeaderEpoch } from '../../../engine/base/brands.ts';
-import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
+import type { LeaderEpoch } from '#engine/base/brands.ts';
+import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** A node's epoch never decreases while it runs, and never falls below an epoch that it sent before a restart. */

@@ -1,4 +1,4 @@
-import type { Offset } from '../../../engine/base/brands.ts';
+import type { Offset } from '#engine/base/brands.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** While a node runs, its high watermark never decreases and never exceeds its log end offset. */

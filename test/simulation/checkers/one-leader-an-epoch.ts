@@ -1,4 +1,4 @@
-import type { LeaderEpoch } from '../../../engine/base/brands.ts';
+import type { LeaderEpoch } from '#engine/base/brands.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** Each epoch has at most one leader, which cannot lead that epoch again after a restart. */

@@ -1,4 +1,4 @@
-import type { RaftRequest, RaftResponse } from '../../../engine/raft/types.ts';
+import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 /** A node casts at most one vote per epoch, even across restarts. */

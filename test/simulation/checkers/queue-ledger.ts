@@ -1,4 +1,4 @@
-import { acknowledgeType } from '../../../engine/protocol/share-calls.ts';
+import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { InvariantViolated } from './checker.ts';
 
 export const deliveryLimit = 4;

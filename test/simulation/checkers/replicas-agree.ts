@@ -1,10 +1,6 @@
-import {
-  batchBaseOffset,
-  batchLastOffset,
-  batchPartitionLeaderEpoch,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { batchBaseOffset, batchLastOffset, batchPartitionLeaderEpoch } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { dataTopic } from '../workload/records.ts';

@@ -1,11 +1,11 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Logger } from '../../../engine/base/logger.ts';
-import type { Random } from '../../../engine/base/random.ts';
-import { BrokerRegistration } from '../../../engine/controller-access/channel/broker-registration.ts';
-import type { SendRequest } from '../../../engine/controller-access/channel/controller-client.ts';
-import type { ImpairedLogDir } from '../../../engine/protocol/generated/broker-heartbeat-request.js';
-import type { SilentHost } from '../../../engine/protocol/silent-hosts.ts';
-import { randomUuid } from '../../../engine/protocol/uuid.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import type { Random } from '#engine/base/random.ts';
+import { BrokerRegistration } from '#engine/controller-access/channel/broker-registration.ts';
+import type { SendRequest } from '#engine/controller-access/channel/controller-client.ts';
+import type { ImpairedLogDir } from '#engine/protocol/generated/broker-heartbeat-request.js';
+import type { SilentHost } from '#engine/protocol/silent-hosts.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import { supportedFeatures } from '../../support/worlds/controller-fixture.ts';
 import { clusterId, directoryIdOf, voterOf } from './setup.ts';
 

@@ -1,8 +1,8 @@
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { formatStorage } from '../../../engine/quorum/kraft-storage.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { formatStorage } from '#engine/quorum/kraft-storage.ts';
+import { checksum } from '#native/checksum.ts';
 import { metadataCodec } from '../../support/worlds/metadata-log-fixture.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
 import { dataTopic, topicOf } from '../workload/records.ts';

@@ -1,12 +1,12 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Logger } from '../../../engine/base/logger.ts';
-import type { Random } from '../../../engine/base/random.ts';
-import type { SendRequest } from '../../../engine/controller-access/channel/controller-client.ts';
-import { ControllerRegistration } from '../../../engine/controller-access/channel/controller-registration.ts';
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { hasControllerRegistration } from '../../../engine/metadata/record-versions.ts';
-import { metadataVersionFeature } from '../../../engine/protocol/features.ts';
-import { randomUuid } from '../../../engine/protocol/uuid.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import type { Random } from '#engine/base/random.ts';
+import type { SendRequest } from '#engine/controller-access/channel/controller-client.ts';
+import { ControllerRegistration } from '#engine/controller-access/channel/controller-registration.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { hasControllerRegistration } from '#engine/metadata/record-versions.ts';
+import { metadataVersionFeature } from '#engine/protocol/features.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import { supportedFeatures } from '../../support/worlds/controller-fixture.ts';
 import { voterOf } from './setup.ts';
 

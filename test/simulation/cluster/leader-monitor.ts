@@ -1,4 +1,4 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import { topicOf } from '../workload/records.ts';
 
 /** A partition's leader, and the epoch in which it took over. */

@@ -1,10 +1,10 @@
-import type { LeaderEpoch, NodeId, Offset, TimestampMs } from '../../../engine/base/brands.ts';
-import { promised } from '../../../engine/base/promised.ts';
-import { recordKey } from '../../../engine/metadata/metadata-record.ts';
-import type { MetadataRecord } from '../../../engine/protocol/record-frame.ts';
-import type { MetadataListener, SnapshotId } from '../../../engine/quorum/metadata-log.ts';
-import { startOfLog } from '../../../engine/quorum/raft-startup.ts';
-import type { OffsetAndEpoch } from '../../../engine/raft/types.ts';
+import type { LeaderEpoch, NodeId, Offset, TimestampMs } from '#engine/base/brands.ts';
+import { promised } from '#engine/base/promised.ts';
+import { recordKey } from '#engine/metadata/metadata-record.ts';
+import type { MetadataRecord } from '#engine/protocol/record-frame.ts';
+import type { MetadataListener, SnapshotId } from '#engine/quorum/metadata-log.ts';
+import { startOfLog } from '#engine/quorum/raft-startup.ts';
+import type { OffsetAndEpoch } from '#engine/raft/types.ts';
 import { InvariantViolated, nameOf, type ObservedNode } from '../checkers/checker.ts';
 import type { World } from '../world/world.ts';
 import type { ShadowEntry } from './log-shadow.ts';

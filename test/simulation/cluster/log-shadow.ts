@@ -1,11 +1,7 @@
-import type { LeaderEpoch, Offset } from '../../../engine/base/brands.ts';
-import {
-  batchBaseOffset,
-  batchLastOffset,
-  batchPartitionLeaderEpoch,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import type { LeaderEpoch, Offset } from '#engine/base/brands.ts';
+import { batchBaseOffset, batchLastOffset, batchPartitionLeaderEpoch } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 
 /** A batch's offsets and a cumulative checksum. Logs with equal checksums are identical up to that batch. */
 export interface ShadowEntry {

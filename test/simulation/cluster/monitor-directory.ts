@@ -1,5 +1,5 @@
-import { directoryCondition } from '../../../engine/base/directory-health.ts';
-import { DirectoryMonitor } from '../../../engine/coordinator/directory-monitor.ts';
+import { directoryCondition } from '#engine/base/directory-health.ts';
+import { DirectoryMonitor } from '#engine/coordinator/directory-monitor.ts';
 import type { MachineDisk } from '../world/machine-disk.ts';
 import type { BrokerEnvironment } from './broker-part.ts';
 import { directoryIdOf } from './setup.ts';

@@ -1,6 +1,6 @@
-import type { LeaderEpoch, Offset } from '../../../engine/base/brands.ts';
-import type { RaftLog, RaftLogDone } from '../../../engine/quorum/raft-log.ts';
-import type { OffsetAndEpoch } from '../../../engine/raft/types.ts';
+import type { LeaderEpoch, Offset } from '#engine/base/brands.ts';
+import type { RaftLog, RaftLogDone } from '#engine/quorum/raft-log.ts';
+import type { OffsetAndEpoch } from '#engine/raft/types.ts';
 
 export interface LogObserver {
   appended(bytes: Uint8Array): void;

@@ -1,5 +1,5 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import type { PartitionState } from '../../../engine/metadata/image/partition-state.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import type { Coverage } from '../coverage.ts';
 import { topicOf, uncleanTopic } from '../workload/records.ts';
 

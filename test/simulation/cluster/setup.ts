@@ -1,4 +1,4 @@
-import type { Voter } from '../../../engine/raft/types.ts';
+import type { Voter } from '#engine/raft/types.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { DiskProfile } from '../world/machine-disk.ts';
 import type { NetworkProfile } from '../world/network.ts';

@@ -1,21 +1,21 @@
-import type { Disk } from '../../../engine/base/disk.ts';
-import type { Logger } from '../../../engine/base/logger.ts';
-import type { Random } from '../../../engine/base/random.ts';
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import type { Random } from '#engine/base/random.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
 import {
   DirectoryAssignments,
   type DirectoryAssignmentsOptions,
-} from '../../../engine/controller-access/channel/directory-assignments.ts';
-import { LogCheckpoints } from '../../../engine/coordinator/log-checkpoints.ts';
-import type { NodeDirectory } from '../../../engine/coordinator/log-directories.ts';
-import { LogFinder } from '../../../engine/coordinator/log-finder.ts';
-import { StaleCheckpoints } from '../../../engine/coordinator/stale-checkpoints.ts';
-import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
-import type { ImageChanges } from '../../../engine/metadata/image/states.ts';
-import { Publisher } from '../../../engine/publisher/publisher.ts';
-import type { Partition } from '../../../engine/replica/partition.ts';
-import type { ForwardMessage } from '../../../engine/threads/messages.ts';
+} from '#engine/controller-access/channel/directory-assignments.ts';
+import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
+import type { NodeDirectory } from '#engine/coordinator/log-directories.ts';
+import { LogFinder } from '#engine/coordinator/log-finder.ts';
+import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
+import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
+import type { ImageChanges } from '#engine/metadata/image/states.ts';
+import { Publisher } from '#engine/publisher/publisher.ts';
+import type { Partition } from '#engine/replica/partition.ts';
+import type { ForwardMessage } from '#engine/threads/messages.ts';
 import { SeveralShards, type ThreadOptions } from '../handoffs/several-shards.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';

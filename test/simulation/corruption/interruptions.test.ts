@@ -1,8 +1,8 @@
 /** Repairs on a disk with bad sectors, and repairs that a crash or a handoff interrupts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DiskError } from '../../../engine/base/disk.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { DiskError } from '#engine/base/disk.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import type { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../../engine/base/promised.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { completed } from '#engine/base/promised.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 

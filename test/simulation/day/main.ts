@@ -1,6 +1,6 @@
 /** Simulates a day of soak test load: `node test/simulation/day/main.ts [--hours 24] [--seed 1] [--out PATH]`. */
 import { parseArgs } from 'node:util';
-import { reportVerdict, saverOf } from '../../../bench/soak/outcome.ts';
+import { reportVerdict, saverOf } from '#bench/soak/outcome.ts';
 import { simulateSoak } from './simulated-stage.ts';
 
 const { values } = parseArgs({

@@ -3,14 +3,8 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Soak, type Timeline } from '../../../bench/soak/soak.ts';
-import {
-  type Link,
-  lastingNode,
-  nodeIds,
-  type SoakEnvironment,
-  soakProperties,
-} from '../../../bench/soak/soak-environment.ts';
+import { Soak, type Timeline } from '#bench/soak/soak.ts';
+import { type Link, lastingNode, nodeIds, type SoakEnvironment, soakProperties } from '#bench/soak/soak-environment.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
 import { TierWorld } from '../tier/tier-world.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isLongEnough, minRunBeats, problemsOf, seriesOf } from '../../../bench/soak/stability.ts';
+import { isLongEnough, minRunBeats, problemsOf, seriesOf } from '#bench/soak/stability.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { simulateSoak } from './simulated-stage.ts';
 

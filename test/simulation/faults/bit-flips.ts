@@ -2,8 +2,8 @@
  * Flips a random bit in a stopped node's files, and starts the node. If startup fails, the error must name the file,
  * which the operator then restores. Partition segments and indexes are covered by ../corruption and ./damage.ts.
  */
-import { metaPropertiesFileName } from '../../../engine/quorum/meta-properties.ts';
-import { metadataLogDirectory } from '../../../engine/quorum/raft-startup.ts';
+import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
+import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';

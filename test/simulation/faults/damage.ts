@@ -2,11 +2,11 @@
  * Removes, truncates or corrupts the files of one replica at a time. It may belong to any topic, be a leader or a
  * follower, and be asleep, awake or stopped. The other replicas are intact, so the usual invariants must still hold.
  */
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { isIntactBatch } from '../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { isIntactBatch } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { StoreStep } from '../../support/worlds/simulated-store.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -3,7 +3,7 @@
  * If a single disk is the only fault, its replicas must leave their ISRs before it recovers.
  */
 import assert from 'node:assert/strict';
-import { isUnwritable } from '../../../engine/base/directory-health.ts';
+import { isUnwritable } from '#engine/base/directory-health.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { reserveBytes } from '../cluster/monitor-directory.ts';

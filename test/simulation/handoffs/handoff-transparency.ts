@@ -1,6 +1,6 @@
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { dataTopic, topicOf } from '../workload/records.ts';

@@ -1,6 +1,6 @@
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { AdminClient } from '../workload/admin-client.ts';

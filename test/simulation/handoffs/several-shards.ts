@@ -1,16 +1,16 @@
-import type { DirectoryId } from '../../../engine/base/brands.ts';
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
-import { Handoffs } from '../../../engine/coordinator/handoff.ts';
-import type { ShardPlacement } from '../../../engine/metadata/columns/shard-placement.ts';
-import type { PublisherMessage } from '../../../engine/metadata/delta.ts';
-import { ConnectionCounts } from '../../../engine/net/connection-counts.ts';
-import type { CheckpointFiles } from '../../../engine/replica/host.ts';
-import type { HandoffCommand, HandoffReport } from '../../../engine/shard/handoff/handoff-messages.ts';
-import { CleanerSlots } from '../../../engine/shard/partitions/cleaner-slots.ts';
-import { MoveShares } from '../../../engine/shard/partitions/move-shares.ts';
-import type { Shard } from '../../../engine/shard/shard.ts';
-import { HeapBudget } from '../../../engine/shard/shard-ingress.ts';
-import type { LinkDescription } from '../../../engine/threads/mesh.ts';
+import type { DirectoryId } from '#engine/base/brands.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import { Handoffs } from '#engine/coordinator/handoff.ts';
+import type { ShardPlacement } from '#engine/metadata/columns/shard-placement.ts';
+import type { PublisherMessage } from '#engine/metadata/delta.ts';
+import { ConnectionCounts } from '#engine/net/connection-counts.ts';
+import type { CheckpointFiles } from '#engine/replica/host.ts';
+import type { HandoffCommand, HandoffReport } from '#engine/shard/handoff/handoff-messages.ts';
+import { CleanerSlots } from '#engine/shard/partitions/cleaner-slots.ts';
+import { MoveShares } from '#engine/shard/partitions/move-shares.ts';
+import type { Shard } from '#engine/shard/shard.ts';
+import { HeapBudget } from '#engine/shard/shard-ingress.ts';
+import type { LinkDescription } from '#engine/threads/mesh.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import {
   type Coordinator,

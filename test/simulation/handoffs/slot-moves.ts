@@ -1,9 +1,10 @@
 /** Hands slots from shard to shard on every broker, adds shards, stalls them and kills them. */
+
+import { handoffLimits } from '#engine/base/shard-limits.ts';
 import { ProducerTable } from '#engine/log/producer-table.ts';
-import { handoffLimits } from '../../../engine/base/shard-limits.ts';
-import { topicNameHashOfString } from '../../../engine/metadata/columns/placement.ts';
-import type { Slot } from '../../../engine/metadata/columns/shard-placement.ts';
-import type { ReleasedReplicas } from '../../../engine/replica/replica-handoff.ts';
+import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
+import type { Slot } from '#engine/metadata/columns/shard-placement.ts';
+import type { ReleasedReplicas } from '#engine/replica/replica-handoff.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

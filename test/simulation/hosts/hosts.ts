@@ -1,7 +1,7 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Logger } from '../../../engine/base/logger.ts';
-import { HostMonitor } from '../../../engine/controller/host-monitor.ts';
-import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import { HostMonitor } from '#engine/controller/host-monitor.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,4 +1,4 @@
-import { type ProbeConnection, type ProbeConnectionEvents, probeIntervalMs } from '../../../engine/base/host-line.ts';
+import { type ProbeConnection, type ProbeConnectionEvents, probeIntervalMs } from '#engine/base/host-line.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 

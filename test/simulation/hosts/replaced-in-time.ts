@@ -1,4 +1,4 @@
-import { distrustMs } from '../../../engine/controller/witnesses.ts';
+import { distrustMs } from '#engine/controller/witnesses.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';

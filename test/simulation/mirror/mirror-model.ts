@@ -5,11 +5,11 @@
  * - A reported divergence is real.
  * - Each replica eventually matches the source. After a failover, it has no open transactions or producer state.
  */
-import { markerEpochOf, mirrorEpochLead } from '../../../engine/base/mirror.ts';
-import type { PartitionFailure } from '../../../engine/protocol/mirror-report.ts';
-import * as view from '../../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
-import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
+import { markerEpochOf, mirrorEpochLead } from '#engine/base/mirror.ts';
+import type { PartitionFailure } from '#engine/protocol/mirror-report.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';

@@ -1,20 +1,17 @@
 /**
  * The mirror thread of one broker incarnation. It runs the real fetchers between the source model and the real shards.
  */
-import { NoResponse, throwIfError } from '../../../client/errors.ts';
-import { readerId } from '../../../engine/base/fetch-reader.ts';
-import { type MirrorDefinition, mirrorsIn } from '../../../engine/base/mirror.ts';
-import type { MirrorStore } from '../../../engine/base/mirror-store.ts';
-import { mirroredTopicIn } from '../../../engine/coordinator/mirrored-topics.ts';
-import { configResourceType } from '../../../engine/metadata/config/codes.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { FetchResponse } from '../../../engine/protocol/generated/fetch-response.js';
-import type { AlterMirroredLogsRequest } from '../../../engine/protocol/generated/write-txn-markers-request.js';
-import type {
-  MirroredLog,
-  WriteTxnMarkersResponse,
-} from '../../../engine/protocol/generated/write-txn-markers-response.js';
-import type { MirroredTopicReport } from '../../../engine/protocol/mirror-report.ts';
+import { NoResponse, throwIfError } from '#client/errors.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { type MirrorDefinition, mirrorsIn } from '#engine/base/mirror.ts';
+import type { MirrorStore } from '#engine/base/mirror-store.ts';
+import { mirroredTopicIn } from '#engine/coordinator/mirrored-topics.ts';
+import { configResourceType } from '#engine/metadata/config/codes.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import type { AlterMirroredLogsRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
+import type { MirroredLog, WriteTxnMarkersResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
+import type { MirroredTopicReport } from '#engine/protocol/mirror-report.ts';
 import type { Destination } from '../../../mirror/fetch/clusters.ts';
 import { MirrorFetchers } from '../../../mirror/fetch/fetchers.ts';
 import type { Cluster } from '../cluster/cluster.ts';

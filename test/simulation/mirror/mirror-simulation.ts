@@ -1,7 +1,7 @@
 /**
  * A cluster mirrors a modelled source under faults on both sides, while a simulated operator recovers from failures.
  */
-import { zeroUuid } from '../../../engine/base/brands.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
 import {
   clientPrefix,
   definitionPrefix,
@@ -11,13 +11,13 @@ import {
   mirrorStartKey,
   mirrorsIn,
   sourceTopicIdKey,
-} from '../../../engine/base/mirror.ts';
-import { configOperation, configResourceType } from '../../../engine/metadata/config/codes.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { mirrorAction } from '../../../engine/protocol/mirror-actions.ts';
-import { failureRecoveries, type PartitionFailure } from '../../../engine/protocol/mirror-report.ts';
-import { emptyBytes } from '../../../engine/protocol/types.ts';
-import { randomUuid } from '../../../engine/protocol/uuid.ts';
+} from '#engine/base/mirror.ts';
+import { configOperation, configResourceType } from '#engine/metadata/config/codes.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import { failureRecoveries, type PartitionFailure } from '#engine/protocol/mirror-report.ts';
+import { emptyBytes } from '#engine/protocol/types.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryMirrorStore } from '../../support/worlds/memory-mirror-store.ts';
 import { Cluster } from '../cluster/cluster.ts';

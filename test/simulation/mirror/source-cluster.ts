@@ -1,16 +1,16 @@
 /** The model of a mirror's source: two brokers that serve one topic, with fetch sessions. */
-import { NoResponse } from '../../../client/errors.ts';
-import { zeroUuid } from '../../../engine/base/brands.ts';
-import type { Clock } from '../../../engine/base/clock.ts';
-import { pause } from '../../../engine/base/pause.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { FetchRequest } from '../../../engine/protocol/generated/fetch-request.js';
-import type { ListOffsetsRequest } from '../../../engine/protocol/generated/list-offsets-request.js';
-import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
-import type { OffsetForLeaderEpochRequest } from '../../../engine/protocol/generated/offset-for-leader-epoch-request.js';
-import { leaderEpochError } from '../../../engine/protocol/leader-epoch-error.ts';
-import { randomUuid } from '../../../engine/protocol/uuid.ts';
+import { NoResponse } from '#client/errors.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import { pause } from '#engine/base/pause.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { FetchRequest } from '#engine/protocol/generated/fetch-request.js';
+import type { ListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
+import type { OffsetForLeaderEpochRequest } from '#engine/protocol/generated/offset-for-leader-epoch-request.js';
+import { leaderEpochError } from '#engine/protocol/leader-epoch-error.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import type { MirrorSource, SourceConnection } from '../../../mirror/fetch/clusters.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { SourceLog } from './source-log.ts';

@@ -1,7 +1,7 @@
-import { type AppendOrigin, ProducerState, type ProducerVerdict } from '../../../engine/log/producer-state.ts';
-import type { ReadLocation, ReadResult } from '../../../engine/log/reader.ts';
-import { type AbortedTransaction, TransactionIndex } from '../../../engine/log/transaction-index.ts';
-import { batchBaseOffset, batchNextOffset } from '../../../engine/protocol/records/batch-view.ts';
+import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producer-state.ts';
+import type { ReadLocation, ReadResult } from '#engine/log/reader.ts';
+import { type AbortedTransaction, TransactionIndex } from '#engine/log/transaction-index.ts';
+import { batchBaseOffset, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 
 const maxProducers = 1_000;
 

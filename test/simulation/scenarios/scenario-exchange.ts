@@ -1,5 +1,5 @@
-import type { Releases, Sendable } from '../../../engine/base/transport.ts';
-import type { ExchangePort } from '../../../engine/broker/request.ts';
+import type { Releases, Sendable } from '#engine/base/transport.ts';
+import type { ExchangePort } from '#engine/broker/request.ts';
 
 /** Size and correlation id. */
 const headBytes = 8;

@@ -1,6 +1,6 @@
-import { apiRow } from '../../../engine/protocol/api-table.ts';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
+import { apiRow } from '#engine/protocol/api-table.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ProcessLife } from '../world/process-life.ts';
 import type { Scheduler } from '../world/scheduler.ts';

@@ -1,27 +1,27 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { ApiHandler } from '../../../engine/broker/api.ts';
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { brokerHandlers } from '../../../engine/broker/handlers/table.ts';
-import { type Peer, Request } from '../../../engine/broker/request.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { SharedMetadata, SharedMetadataWriter } from '../../../engine/metadata/columns/shared-metadata.ts';
-import { builtInProperties } from '../../../engine/metadata/config/broker-config.ts';
-import type { ClusterView } from '../../../engine/metadata/delta.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { Append } from '../../../engine/replica/append.ts';
-import type { ShardReplicas } from '../../../engine/replica/shard-replicas.ts';
-import { ownIdentity } from '../../../engine/security/identity.ts';
-import { createGroupMachines, type GroupMachines } from '../../../engine/shard/groups/group-machines.ts';
-import { ShardTopics } from '../../../engine/shard/groups/shard-topics.ts';
-import { ShardConfig } from '../../../engine/shard/shard-config.ts';
-import { MarkerAppender } from '../../../engine/shard/transactions/marker-appender.ts';
-import { MarkerWriter } from '../../../engine/shard/transactions/marker-writer.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { ApiHandler } from '#engine/broker/api.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { brokerHandlers } from '#engine/broker/handlers/table.ts';
+import { type Peer, Request } from '#engine/broker/request.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
+import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
+import type { ClusterView } from '#engine/metadata/delta.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { Append } from '#engine/replica/append.ts';
+import type { ShardReplicas } from '#engine/replica/shard-replicas.ts';
+import { ownIdentity } from '#engine/security/identity.ts';
+import { createGroupMachines, type GroupMachines } from '#engine/shard/groups/group-machines.ts';
+import { ShardTopics } from '#engine/shard/groups/shard-topics.ts';
+import { ShardConfig } from '#engine/shard/shard-config.ts';
+import { MarkerAppender } from '#engine/shard/transactions/marker-appender.ts';
+import { MarkerWriter } from '#engine/shard/transactions/marker-writer.ts';
 import {
   createTransactionMachines,
   type TransactionMachines,
-} from '../../../engine/shard/transactions/transaction-machines.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
-import { compression } from '../../../native-bindings/compression.ts';
+} from '#engine/shard/transactions/transaction-machines.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { noShareState } from '../../support/worlds/no-share-state.ts';
 import { partitionState } from '../../support/worlds/partition-state.ts';

@@ -1,9 +1,9 @@
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { OffsetFetchResponse } from '../../../engine/protocol/generated/offset-fetch-response.js';
-import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
+import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { codecsOf } from '../workload/codecs.ts';
 import { type ClientResponse, offsetFetchOf, offsetFetchVersion } from '../workload/group-client.ts';

@@ -1,13 +1,13 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Disk } from '../../../engine/base/disk.ts';
-import type { Logger } from '../../../engine/base/logger.ts';
-import type { ByteStream } from '../../../engine/base/object-store.ts';
-import { promised } from '../../../engine/base/promised.ts';
-import type { Random } from '../../../engine/base/random.ts';
-import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
-import { Link } from '../../../engine/remote/link.ts';
-import { Tier } from '../../../engine/remote/tier.ts';
-import { ShardTier, type ShardTierParts } from '../../../engine/shard/remote/shard-tier.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import type { Logger } from '#engine/base/logger.ts';
+import type { ByteStream } from '#engine/base/object-store.ts';
+import { promised } from '#engine/base/promised.ts';
+import type { Random } from '#engine/base/random.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { Link } from '#engine/remote/link.ts';
+import { Tier } from '#engine/remote/tier.ts';
+import { ShardTier, type ShardTierParts } from '#engine/shard/remote/shard-tier.ts';
 import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
 import type { TierWorld } from './tier-world.ts';
 

@@ -1,10 +1,10 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import { type Body, type StopSignal, StoreError, type StoreFailure } from '../../../engine/base/object-store.ts';
-import type { SegmentStore } from '../../../engine/base/segment-store.ts';
-import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
-import { Catalog } from '../../../engine/remote/catalog.ts';
-import { decodeRemoteEvent } from '../../../engine/remote/metadata-records.ts';
-import type { MetadataTopic } from '../../../engine/remote/metadata-topic.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import { type Body, type StopSignal, StoreError, type StoreFailure } from '#engine/base/object-store.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
+import { Catalog } from '#engine/remote/catalog.ts';
+import { decodeRemoteEvent } from '#engine/remote/metadata-records.ts';
+import type { MetadataTopic } from '#engine/remote/metadata-topic.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { type BucketCall, type BucketFault, MemoryBucket } from '../../support/worlds/memory-bucket.ts';
 import { MemoryMetadataTopic } from '../../support/worlds/memory-metadata-topic.ts';

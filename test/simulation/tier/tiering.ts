@@ -1,10 +1,10 @@
-import { AivenLayout } from '../../../engine/buckets/aiven/aiven-layout.ts';
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import { batchBaseOffset, batchLastOffset, isIntactBatch } from '../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { segmentState } from '../../../engine/remote/segment-metadata.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import { batchBaseOffset, batchLastOffset, isIntactBatch } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { segmentState } from '#engine/remote/segment-metadata.ts';
+import { checksum } from '#native/checksum.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

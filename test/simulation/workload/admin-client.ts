@@ -1,7 +1,7 @@
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import type { MessageCodec } from '../../../engine/protocol/types.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import type { MessageCodec } from '#engine/protocol/types.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ProcessLife } from '../world/process-life.ts';
 import { codecsOf } from './codecs.ts';

@@ -1,6 +1,6 @@
-import { encodeConsumerProtocolSubscription } from '../../../engine/protocol/generated/consumer-protocol-subscription.js';
-import type { JoinGroupResponse } from '../../../engine/protocol/generated/join-group-response.js';
-import { Writer } from '../../../engine/protocol/writer.ts';
+import { encodeConsumerProtocolSubscription } from '#engine/protocol/generated/consumer-protocol-subscription.js';
+import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
+import { Writer } from '#engine/protocol/writer.ts';
 import { type Assignment, stableIdOf } from '../checkers/group-events.ts';
 import { dataTopic } from './records.ts';
 

@@ -1,13 +1,13 @@
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import {
   decodeConsumerProtocolAssignment,
   encodeConsumerProtocolAssignment,
-} from '../../../engine/protocol/generated/consumer-protocol-assignment.js';
-import type { JoinGroupResponse } from '../../../engine/protocol/generated/join-group-response.js';
-import type { SyncGroupResponse } from '../../../engine/protocol/generated/sync-group-response.js';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
+} from '#engine/protocol/generated/consumer-protocol-assignment.js';
+import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
+import type { SyncGroupResponse } from '#engine/protocol/generated/sync-group-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import type { GroupMember } from '../checkers/group-events.ts';
 import { subscription } from './assignments.ts';
 import { commitOffsets } from './group-commits.ts';

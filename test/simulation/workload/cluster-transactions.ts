@@ -1,5 +1,5 @@
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
-import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ProcessLife } from '../world/process-life.ts';

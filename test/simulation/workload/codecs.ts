@@ -1,6 +1,6 @@
-import { decidedApis, loadCall } from '../../../engine/controller/api-calls.ts';
-import { apiTable } from '../../../engine/protocol/api-table.ts';
-import type { MessageCodec } from '../../../engine/protocol/types.ts';
+import { decidedApis, loadCall } from '#engine/controller/api-calls.ts';
+import { apiTable } from '#engine/protocol/api-table.ts';
+import type { MessageCodec } from '#engine/protocol/types.ts';
 
 interface Codecs {
   readonly request: MessageCodec;

@@ -1,6 +1,6 @@
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { ConsumerGroupHeartbeatResponse } from '../../../engine/protocol/generated/consumer-group-heartbeat-response.js';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { GroupMember } from '../checkers/group-events.ts';
 import { commitOffsets } from './group-commits.ts';
 import { MemberProcess, type ProcessOptions } from './member-process.ts';

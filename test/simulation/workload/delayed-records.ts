@@ -1,4 +1,4 @@
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { delayedBatch, type SampleRecord, type SeenRecord, seenIn } from '../../support/samples/delayed-batches.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';

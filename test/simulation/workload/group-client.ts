@@ -1,6 +1,6 @@
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { OffsetFetchResponse } from '../../../engine/protocol/generated/offset-fetch-response.js';
-import { partitionOfGroup } from '../../../engine/protocol/group-partition.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
+import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcessLife } from '../world/process-life.ts';

@@ -1,6 +1,6 @@
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { OffsetCommitResponse } from '../../../engine/protocol/generated/offset-commit-response.js';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { OffsetCommitResponse } from '#engine/protocol/generated/offset-commit-response.js';
 import type { CommitOutcome, GroupCommit, GroupMember } from '../checkers/group-events.ts';
 import type { GroupClient } from './group-client.ts';
 import type { ProcessOptions } from './member-process.ts';

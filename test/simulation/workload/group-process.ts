@@ -1,7 +1,7 @@
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { JoinGroupResponse } from '../../../engine/protocol/generated/join-group-response.js';
-import type { SyncGroupResponse } from '../../../engine/protocol/generated/sync-group-response.js';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
+import type { SyncGroupResponse } from '#engine/protocol/generated/sync-group-response.js';
 import { assign, assignmentBytes, readAssignment, subscription } from './assignments.ts';
 import { commitOffsets } from './group-commits.ts';
 import { ClassicMember, type ProcessOptions } from './member-process.ts';

@@ -1,4 +1,4 @@
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ProcessLife } from '../world/process-life.ts';

@@ -1,9 +1,5 @@
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type {
-  AbortedTransaction,
-  FetchResponse,
-  PartitionData,
-} from '../../../engine/protocol/generated/fetch-response.js';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { AbortedTransaction, FetchResponse, PartitionData } from '#engine/protocol/generated/fetch-response.js';
 import {
   batchIsControl,
   batchIsTransactional,
@@ -11,11 +7,11 @@ import {
   batchNextOffset,
   batchProducerId,
   isIntactBatch,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { controlRecordType, readControlRecordType } from '../../../engine/protocol/records/control-records.ts';
-import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { controlRecordType, readControlRecordType } from '#engine/protocol/records/control-records.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { responseMs } from './process-connections.ts';
 import { dataTopic } from './records.ts';
 import type { ClientAccess } from './transaction-world.ts';

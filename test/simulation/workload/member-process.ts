@@ -1,5 +1,5 @@
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { HeartbeatResponse } from '../../../engine/protocol/generated/heartbeat-response.js';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { HeartbeatResponse } from '#engine/protocol/generated/heartbeat-response.js';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { GroupMember } from '../checkers/group-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';

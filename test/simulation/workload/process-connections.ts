@@ -1,8 +1,8 @@
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { FindCoordinatorResponse } from '../../../engine/protocol/generated/find-coordinator-response.js';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
-import { RpcClient } from '../../../engine/rpc/rpc-client.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { RpcClient } from '#engine/rpc/rpc-client.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { NodeClock } from '../world/node-clock.ts';

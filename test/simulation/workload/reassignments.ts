@@ -1,4 +1,4 @@
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { AdminClient } from './admin-client.ts';

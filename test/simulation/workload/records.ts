@@ -1,10 +1,10 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import { batchBaseOffset, isIntactBatch } from '../../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
-import { BatchWalk } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { batchBaseOffset, isIntactBatch } from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { checkInSync } from '../checkers/in-sync-has-all.ts';

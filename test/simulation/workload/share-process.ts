@@ -1,8 +1,8 @@
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { PartitionData, ShareFetchResponse } from '../../../engine/protocol/generated/share-fetch-response.js';
-import type { ShareGroupHeartbeatResponse } from '../../../engine/protocol/generated/share-group-heartbeat-response.js';
-import { acknowledgeType } from '../../../engine/protocol/share-calls.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { PartitionData, ShareFetchResponse } from '#engine/protocol/generated/share-fetch-response.js';
+import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
+import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { recordsIn } from '../../support/clients/messages.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';

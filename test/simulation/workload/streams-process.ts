@@ -1,7 +1,7 @@
-import { inRole, isSameMap, partitionOf, subtopologyOf } from '../../../engine/groups/streams/tasks.ts';
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
-import { apiKey } from '../../../engine/protocol/generated/api-rows.js';
-import type { StreamsGroupHeartbeatResponse } from '../../../engine/protocol/generated/streams-group-heartbeat-response.js';
+import { inRole, isSameMap, partitionOf, subtopologyOf } from '#engine/groups/streams/tasks.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { StreamsGroupHeartbeatResponse } from '#engine/protocol/generated/streams-group-heartbeat-response.js';
 import { reading, type StreamsHeartbeat, StreamsThread } from '../../support/clients/streams-threads.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { commitOffsets } from './group-commits.ts';

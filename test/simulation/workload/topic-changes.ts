@@ -1,9 +1,9 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { CreatePartitionsResponse } from '../../../engine/protocol/generated/create-partitions-response.js';
-import type { CreateTopicsResponse } from '../../../engine/protocol/generated/create-topics-response.js';
-import type { DeleteTopicsResponse } from '../../../engine/protocol/generated/delete-topics-response.js';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { CreatePartitionsResponse } from '#engine/protocol/generated/create-partitions-response.js';
+import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
+import type { DeleteTopicsResponse } from '#engine/protocol/generated/delete-topics-response.js';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,4 +1,4 @@
-import { errorCode, errorName } from '../../../engine/protocol/errors.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Attempt, Ledger, ProducerSession } from '../checkers/ledger.ts';

@@ -1,5 +1,5 @@
-import { offsetsTopic } from '../../../engine/broker/group-requests.ts';
-import { transactionTopic } from '../../../engine/broker/transaction-requests.ts';
+import { offsetsTopic } from '#engine/broker/group-requests.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Ledger } from '../checkers/ledger.ts';

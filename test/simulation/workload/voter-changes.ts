@@ -1,4 +1,4 @@
-import type { ChangeVotersRequest, RaftError } from '../../../engine/raft/types.ts';
+import type { ChangeVotersRequest, RaftError } from '#engine/raft/types.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,6 +1,6 @@
-import { DirectoryHealth } from '../../../engine/base/directory-health.ts';
-import type { Disk, VolumeSpace } from '../../../engine/base/disk.ts';
-import { OperationWatch } from '../../../engine/base/operation-watch.ts';
+import { DirectoryHealth } from '#engine/base/directory-health.ts';
+import type { Disk, VolumeSpace } from '#engine/base/disk.ts';
+import { OperationWatch } from '#engine/base/operation-watch.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { BitRotDisk } from '../../support/worlds/bit-rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';

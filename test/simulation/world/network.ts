@@ -1,4 +1,4 @@
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../engine/base/clock.ts';
+import type { Clock, Timer } from '#engine/base/clock.ts';
 import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';
 

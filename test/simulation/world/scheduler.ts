@@ -1,4 +1,4 @@
-import type { Timer } from '../../../engine/base/clock.ts';
+import type { Timer } from '#engine/base/clock.ts';
 
 interface Entry {
   readonly atMs: number;

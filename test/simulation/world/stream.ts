@@ -1,4 +1,4 @@
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 import type { ProcessLife } from './process-life.ts';
 
 /** The network operations that a stream needs. */

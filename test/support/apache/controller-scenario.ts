@@ -3,7 +3,7 @@
  * requests, and their responses and metadata records are normalized for comparison.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { zeroUuid } from '../../../engine/base/brands.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
 import { callOnce, TestConnection } from '../clients/test-connection.ts';
 import { type ReadRecord, readMetadataRecords } from '../nodes/metadata-records.ts';
 import { until } from '../nodes/until.ts';

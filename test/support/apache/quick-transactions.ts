@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import { runTool } from './apache-kafka.ts';
 import { committedValues } from './transactional-copier.ts';
 

@@ -1,8 +1,8 @@
 /** Runs Apache Kafka's commands and ours with the same command lines, and compares what they print. */
 import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
-import type { Command } from '../../../cli/kit/command.ts';
-import { runCommand } from '../../../cli/kit/run-command.ts';
+import type { Command } from '#cli/kit/command.ts';
+import { runCommand } from '#cli/kit/run-command.ts';
 import { type ApacheTools, type ToolResult, tool } from './apache-tools.ts';
 
 /**

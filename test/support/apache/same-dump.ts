@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../../cli/kafka/kafka-dump-log.ts';
+import { run } from '#cli/kafka/kafka-dump-log.ts';
 import { type ApacheTools, type ToolResult, tool } from './apache-tools.ts';
 import { runOurs } from './same-command.ts';
 

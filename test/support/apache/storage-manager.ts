@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openSegmentStore } from '../../../engine/buckets/open-segment-store.ts';
+import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { runCommand } from '../nodes/run-command.ts';
 import { makeTempDir } from '../nodes/temp-dir.ts';
 import { assertStored, idOf, type Sample } from '../samples/tiered-segments.ts';

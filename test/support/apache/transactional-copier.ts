@@ -1,5 +1,5 @@
 /** Runs Apache Kafka's transactional copier, which copies records between topics and commits offsets atomically. */
-import type { Client } from '../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import type { CommandResult } from '../nodes/run-command.ts';
 import { until } from '../nodes/until.ts';
 import { runTool } from './apache-kafka.ts';

@@ -1,7 +1,7 @@
 /** A client for a cluster whose nodes may be dead, paused or unreachable. */
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { DescribeQuorumResponse } from '../../../engine/protocol/generated/describe-quorum-response.js';
-import type { MetadataResponse } from '../../../engine/protocol/generated/metadata-response.js';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeQuorumResponse } from '#engine/protocol/generated/describe-quorum-response.js';
+import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import { TestConnection } from './test-connection.ts';
 
 /** No response arrived, so the outcome of the request is unknown. */

@@ -1,10 +1,11 @@
 /** Consumer protocol group members whose heartbeats are driven by the test. */
+
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ConsumerGroupHeartbeatRequest } from '#engine/protocol/generated/consumer-group-heartbeat-request.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import type { Init } from '#engine/protocol/types.ts';
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
 
 /** Far below every session timeout. */
 const keepAliveMs = 2000;

@@ -1,8 +1,8 @@
 /** Runs the `millrace` command in the test's process, which is much cheaper than spawning it. */
 import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
-import { runCommand } from '../../../cli/kit/run-command.ts';
-import { run } from '../../../cli/millrace/main.ts';
+import { runCommand } from '#cli/kit/run-command.ts';
+import { run } from '#cli/millrace/main.ts';
 import '../nodes/no-cloud-credentials.ts';
 
 export class InProcessCli {

@@ -5,7 +5,7 @@ import { errorCode as errorCodes } from '#engine/protocol/errors.ts';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { TestConnection, wasClosed } from './test-connection.ts';
 
 const produceVersion = 9;

@@ -1,12 +1,12 @@
 /** Compares the logs of a mirror with those of its source, as they are stored. */
 import assert from 'node:assert/strict';
-import type { Client } from '../../../client/client.ts';
-import type { TopicPartition } from '../../../client/cluster.ts';
-import { readerId } from '../../../engine/base/fetch-reader.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import type { FailureReason, PartitionFailure } from '../../../engine/protocol/mirror-report.ts';
-import { storedLastOffset } from '../../../engine/protocol/records/old-batches.ts';
-import { walkStored } from '../../../engine/protocol/records/split-batches.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { readerId } from '#engine/base/fetch-reader.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { FailureReason, PartitionFailure } from '#engine/protocol/mirror-report.ts';
+import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { eventually } from '../nodes/until.ts';
 

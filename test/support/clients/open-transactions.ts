@@ -1,9 +1,9 @@
 /** Creates open transactions, and hanging ones on a broker with `transaction.partition.verification.enable=false`. */
-import type { Client } from '../../../client/client.ts';
-import { throwIfError } from '../../../client/errors.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 
 /** The last Produce version in which the producer must add partitions to its transaction explicitly. */
 const produceVersion = 11;

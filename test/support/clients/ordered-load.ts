@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { ClientConnection } from '#client/connection.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import type { ClientConnection } from '../../../client/connection.ts';
 import type { SeededRandom } from '../samples/seeded-random.ts';
 import { newProducerId } from './calls.ts';
 import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from './messages.ts';

@@ -1,9 +1,9 @@
-import type { Client } from '../../../client/client.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import type { AddPartitionsToTxnTopicResult } from '../../../engine/protocol/generated/add-partitions-to-txn-response.js';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import type { Client } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { AddPartitionsToTxnTopicResult } from '#engine/protocol/generated/add-partitions-to-txn-response.js';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 
 export interface Identity {
   readonly producerId: bigint;

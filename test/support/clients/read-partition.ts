@@ -1,5 +1,8 @@
 /** Reads a whole partition over the wire, without groups or a client library. */
+
+import type { CompressionCodec } from '#engine/base/codec.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import {
   batchBaseOffset,
@@ -10,10 +13,8 @@ import {
 } from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
-import type { CompressionCodec } from '../../../engine/base/codec.ts';
-import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
-import { compression } from '../../../native-bindings/compression.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { TestConnection } from './test-connection.ts';
 
 export interface ReadRecord {

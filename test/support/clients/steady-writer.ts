@@ -1,7 +1,7 @@
 /** Writes numbered records to all partitions of a topic in turn, and remembers those that were acknowledged. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '../../../client/client.ts';
-import type { Producer } from '../../../client/producer.ts';
+import type { Client } from '#client/client.ts';
+import type { Producer } from '#client/producer.ts';
 import { until } from '../nodes/until.ts';
 
 const pauseMs = 100;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Client } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { Client } from '../../../client/client.ts';
 import { until } from '../nodes/until.ts';
 import { reading, StreamsThread } from './streams-threads.ts';
 

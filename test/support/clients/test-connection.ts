@@ -1,10 +1,10 @@
 /** Low-level access for tests: messages of any version, raw bytes, and the socket itself. */
 import { connect, type Socket } from 'node:net';
+import type { ApiKey } from '#client/api.ts';
+import { ClientConnection } from '#client/connection.ts';
+import { NoResponse } from '#client/errors.ts';
+import { defaultSettings } from '#client/settings.ts';
 import { requestHead } from '#engine/protocol/request-head.ts';
-import type { ApiKey } from '../../../client/api.ts';
-import { ClientConnection } from '../../../client/connection.ts';
-import { NoResponse } from '../../../client/errors.ts';
-import { defaultSettings } from '../../../client/settings.ts';
 import { waitTimeoutMs } from '../nodes/until.ts';
 
 const clientId = 'test-wire';

@@ -12,8 +12,8 @@ import {
   batchPartitionLeaderEpoch,
   batchSizeBytes,
   isIntactBatch,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { checksum } from '#native/checksum.ts';
 import { type Aborted, type ModelProducer, ProducerModel } from '../worlds/producer-model.ts';
 
 /** Contents by name. */

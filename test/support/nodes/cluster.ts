@@ -1,7 +1,7 @@
 /** A test cluster with one process per node. It can run Millrace, Apache Kafka, or a mix of both. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatNode } from '../../../cli/millrace/cluster/prepare.ts';
+import { formatNode } from '#cli/millrace/cluster/prepare.ts';
 import { type ApacheKafka, startApacheKafka } from '../apache/apache-broker.ts';
 import type { KafkaRelease } from '../apache/apache-kafka.ts';
 import { informed } from '../clients/quorum-calls.ts';

@@ -1,5 +1,5 @@
-import type { ConfigPair, ShardDelta } from '../../../engine/metadata/delta.ts';
-import type { Shard } from '../../../engine/shard/shard.ts';
+import type { ConfigPair, ShardDelta } from '#engine/metadata/delta.ts';
+import type { Shard } from '#engine/shard/shard.ts';
 
 /** Returns an empty delta with the given overrides. */
 export function shardDelta(more: Partial<ShardDelta>): ShardDelta {

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import type { DiskErrorCode } from '../../../engine/base/disk.ts';
+import type { DiskErrorCode } from '#engine/base/disk.ts';
 
 /** `write` and `sync` fail those operations, by default with EIO. `stalls` blocks all I/O for 500 ms of every 2 s. */
 export type Fault = 'write' | 'sync' | 'stalls';

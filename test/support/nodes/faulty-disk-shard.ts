@@ -1,10 +1,10 @@
 /** The resident task of a shard whose disks fail or stall while a marker file exists next to the log directory. */
 import { spawnSync } from 'node:child_process';
 import fs, { constants, existsSync } from 'node:fs';
-import { type Disk, DiskError, type DiskFile, type Done, type FileRegion } from '../../../engine/base/disk.ts';
-import { systemClock } from '../../../engine/io/clock.ts';
-import type { ShardTask } from '../../../engine/shard/shard-task.ts';
-import { runShardWith } from '../../../workers/shard.ts';
+import { type Disk, DiskError, type DiskFile, type Done, type FileRegion } from '#engine/base/disk.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import type { ShardTask } from '#engine/shard/shard-task.ts';
+import { runShardWith } from '#workers/shard.ts';
 import type { ForwardedOperation } from '../worlds/forwarding-disk.ts';
 import { StallingDisk } from '../worlds/stalling-disk.ts';
 import { faultFile, faultNow } from './fault-files.ts';

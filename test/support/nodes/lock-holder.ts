@@ -1,4 +1,4 @@
-import { DirectoryLockError, lockDirectories } from '../../../engine/io/directory-lock.ts';
+import { DirectoryLockError, lockDirectories } from '#engine/io/directory-lock.ts';
 
 /** A process that locks the given directories, prints `locked`, and holds the locks until its standard input closes. */
 try {

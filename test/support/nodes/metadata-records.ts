@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { batchBaseOffset, batchIsControl, batchSizeBytes } from '../../../engine/protocol/records/batch-view.ts';
-import { loadMetadataRecordCodec } from '../../../engine/quorum/metadata-record-codec.ts';
-import { replayMetadataBatch } from '../../../engine/quorum/raft-records.ts';
+import { batchBaseOffset, batchIsControl, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
+import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
+import { replayMetadataBatch } from '#engine/quorum/raft-records.ts';
 
 export interface ReadRecord {
   readonly offset: number;

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { listFiles } from '../../../tools/source-files.ts';
+import { listFiles } from '#tools/source-files.ts';
 import { findProgram } from './find-program.ts';
 import { makeTempDir } from './temp-dir.ts';
 

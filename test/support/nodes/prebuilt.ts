@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { prebuiltFolder } from '../../../native-bindings/prebuilt-folder.ts';
+import { prebuiltFolder } from '#native/prebuilt-folder.ts';
 
 const folder = join(import.meta.dirname, '../../../native-bindings/prebuilt', prebuiltFolder);
 

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { killProcessTree } from '../../../tools/test/kill-process-tree.ts';
+import { killProcessTree } from '#tools/test/kill-process-tree.ts';
 import { waitTimeoutMs } from './until.ts';
 
 export interface CommandOptions {

@@ -1,5 +1,5 @@
-import { digests } from '../../../engine/io/digests.ts';
-import { type SaslClients, saslClients } from '../../../engine/security/sasl/sasl-clients.ts';
+import { digests } from '#engine/io/digests.ts';
+import { type SaslClients, saslClients } from '#engine/security/sasl/sasl-clients.ts';
 import type { OauthProvider } from './oauth-provider.ts';
 
 const modules: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { askScrubber } from '../../../cli/millrace/scrub/ask-scrubber.ts';
-import { connect } from '../../../client/client.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
+import { askScrubber } from '#cli/millrace/scrub/ask-scrubber.ts';
+import { connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { eventually } from './until.ts';
 
 /** Scrubs all logs of the broker at `port`, and returns its findings. */

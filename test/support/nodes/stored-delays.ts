@@ -1,9 +1,9 @@
 /** Delayed records and retries in the stored data directories, from format version 3 on. */
 import assert from 'node:assert/strict';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import { type Client, connect } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import { readStored } from '../../../client/read-stored.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { type Client, connect } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { readStored } from '#client/read-stored.ts';
 import { until } from './until.ts';
 
 const thirtyYearsMs = String(30 * 365 * 86_400_000);

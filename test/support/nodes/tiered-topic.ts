@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { alterConfigs } from '../../../client/alter-configs.ts';
-import type { Client } from '../../../client/client.ts';
-import { resourceType } from '../../../client/describe-configs.ts';
-import { readCatalog } from '../../../client/remote-metadata.ts';
-import type { ListedSegment } from '../../../engine/remote/partition-catalog.ts';
-import { segmentState } from '../../../engine/remote/segment-metadata.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { readCatalog } from '#client/remote-metadata.ts';
+import type { ListedSegment } from '#engine/remote/partition-catalog.ts';
+import { segmentState } from '#engine/remote/segment-metadata.ts';
 import { until } from './until.ts';
 
 export function tieringProperties(directory: string): Record<string, string> {

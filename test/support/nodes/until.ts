@@ -1,6 +1,6 @@
 import { AssertionError } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KafkaError } from '../../../client/errors.ts';
+import { KafkaError } from '#client/errors.ts';
 import './no-cloud-credentials.ts';
 
 /** The default timeout for waits in tests, which is generous even for the slowest machine. */

@@ -1,5 +1,5 @@
-import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../engine/security/acl-codes.ts';
-import type { AclContent } from '../../../engine/security/acl-filter.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
+import type { AclContent } from '#engine/security/acl-filter.ts';
 
 /** Parses text such as `allow User:a Read Topic orders`. A name that ends with `…` is a prefix. */
 export function acl(text: string): AclContent {

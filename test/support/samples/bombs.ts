@@ -1,7 +1,7 @@
 /** Decompression bombs: small inputs that expand, or claim to expand, to a huge size. */
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
-import { lz4CompressFrame } from '../../../native-bindings/lz4-frame.ts';
-import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
+import { lz4CompressFrame } from '#native/lz4-frame.ts';
+import { xxhash32 } from '#native/xxhash32.ts';
 
 export interface Bomb {
   readonly name: string;

@@ -1,6 +1,6 @@
-import { readRecords } from '../../../client/read-records.ts';
-import { BatchBuilder, type BatchOptions } from '../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { readRecords } from '#client/read-records.ts';
+import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 
 export interface SampleRecord {
   readonly value: string;

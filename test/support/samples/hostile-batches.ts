@@ -2,10 +2,10 @@
  * Malformed batches, each with the response of Apache Kafka 4.4.0, and with ours where it deliberately differs. Both
  * brokers are tested against this table.
  */
-import { batchAttributes, batchHeaderBytes, batchLayout } from '../../../engine/protocol/batch-layout.ts';
-import { sealBatch } from '../../../engine/protocol/records/batch-view.ts';
-import { writeInt16, writeInt32, writeInt64 } from '../../../engine/protocol/records/big-endian.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { batchAttributes, batchHeaderBytes, batchLayout } from '#engine/protocol/batch-layout.ts';
+import { sealBatch } from '#engine/protocol/records/batch-view.ts';
+import { writeInt16, writeInt32, writeInt64 } from '#engine/protocol/records/big-endian.ts';
+import { checksum } from '#native/checksum.ts';
 import { compressedCases } from './hostile-compressed.ts';
 import { recordCases } from './hostile-records.ts';
 import { builderWith, plainRecords, type SampleRecord } from './record-samples.ts';

@@ -1,13 +1,8 @@
 /** Compressed batches with malformed records or corrupt compressed data. */
 import { gzipSync } from 'node:zlib';
-import {
-  batchAttributes,
-  batchHeaderBytes,
-  batchLayout,
-  logOverheadBytes,
-} from '../../../engine/protocol/batch-layout.ts';
-import { writeInt16, writeInt32, writeInt64 } from '../../../engine/protocol/records/big-endian.ts';
-import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
+import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
+import { writeInt16, writeInt32, writeInt64 } from '#engine/protocol/records/big-endian.ts';
+import { xxhash32 } from '#native/xxhash32.ts';
 import { batchOf, code, type HostileCase, onTopic, sealed } from './hostile-batches.ts';
 import { firstRecord, keyLength, offsetDelta, oneByte, tinyBatch } from './hostile-records.ts';
 import { plainRecords } from './record-samples.ts';

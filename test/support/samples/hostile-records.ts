@@ -1,5 +1,5 @@
 /** Records with invalid framing. They total fewer than 64 bytes, so every varint is a single byte. */
-import { writeVarint } from '../../../engine/protocol/records/varints.ts';
+import { writeVarint } from '#engine/protocol/records/varints.ts';
 import { batchOf, code, type HostileCase, onTopic, sealed } from './hostile-batches.ts';
 import { plainRecords } from './record-samples.ts';
 

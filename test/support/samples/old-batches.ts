@@ -1,7 +1,7 @@
 /** Batches of magic 0 and 1, as Kafka's clients and brokers wrote them before 0.11. */
 import { crc32 } from 'node:zlib';
-import { type CompressionCodec, compressionCodec } from '../../../engine/base/codec.ts';
-import { compression } from '../../../native-bindings/compression.ts';
+import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
+import { compression } from '#native/compression.ts';
 
 export interface OldRecord {
   readonly offset: number;

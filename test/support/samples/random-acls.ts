@@ -1,7 +1,7 @@
 /** Random ACLs and requests, drawn from a small set of names so that they often match. */
-import type { StandardAcl } from '../../../engine/metadata/acls.ts';
-import { aclOperation, aclPattern, aclPermission } from '../../../engine/security/acl-codes.ts';
-import { type Identity, ownIdentity } from '../../../engine/security/identity.ts';
+import type { StandardAcl } from '#engine/metadata/acls.ts';
+import { aclOperation, aclPattern, aclPermission } from '#engine/security/acl-codes.ts';
+import { type Identity, ownIdentity } from '#engine/security/identity.ts';
 import { pick, type SeededRandom } from './seeded-random.ts';
 
 const types = [2, 3, 4, 5];

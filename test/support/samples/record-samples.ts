@@ -1,6 +1,6 @@
 /** Sample records for batch tests, as plain data and in the Java helper's format. */
 
-import { BatchBuilder, type BatchOptions } from '../../../engine/protocol/records/batch-builder.ts';
+import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { type JavaRecord, toBase64 } from '../apache/java-batches.ts';
 import fc from './fast-check.ts';
 

@@ -1,4 +1,4 @@
-import type { Random } from '../../../engine/base/random.ts';
+import type { Random } from '#engine/base/random.ts';
 
 /** A seeded random generator (mulberry32). The same seed gives the same sequence on every platform. */
 export class SeededRandom implements Random {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { type Client, connect } from '../../../client/client.ts';
-import { apiKey } from '../../../engine/protocol/api-table.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
-import type { Transaction } from '../../../engine/transactions/transaction.ts';
-import { encodeTransactionRecord } from '../../../engine/transactions/transaction-records.ts';
-import { newTransaction } from '../../../engine/transactions/transitions.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { type Client, connect } from '#client/client.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import type { Transaction } from '#engine/transactions/transaction.ts';
+import { encodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
+import { newTransaction } from '#engine/transactions/transitions.ts';
+import { checksum } from '#native/checksum.ts';
 
 /** The highest producer epoch that is assigned to clients. */
 export const lastEpoch = 32_766;

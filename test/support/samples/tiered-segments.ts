@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createCipheriv, createHash, generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Body, readAll } from '../../../engine/base/object-store.ts';
-import type { SegmentDescription, SegmentStore } from '../../../engine/base/segment-store.ts';
+import { type Body, readAll } from '#engine/base/object-store.ts';
+import type { SegmentDescription, SegmentStore } from '#engine/base/segment-store.ts';
 
 /** Bytes that depend only on the seed and do not compress. */
 export function noise(sizeBytes: number, seed = 'noise'): Buffer {

@@ -1,4 +1,4 @@
-import type { ValidationConfig } from '../../../engine/log/validation/validation-types.ts';
+import type { ValidationConfig } from '#engine/log/validation/validation-types.ts';
 
 /** A topic's configuration with Kafka's defaults and the given overrides. */
 export function validationConfig(given: Partial<ValidationConfig> = {}): ValidationConfig {

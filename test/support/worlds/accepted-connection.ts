@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import type { Transport } from '../../../engine/base/transport.ts';
-import { listen } from '../../../engine/io/net/listener.ts';
+import type { Transport } from '#engine/base/transport.ts';
+import { listen } from '#engine/io/net/listener.ts';
 import type { MemoryEvents } from './memory-events.ts';
 
 /** Returns both ends of an accepted connection, after the server has received `first`. */

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile, Done } from '../../../engine/base/disk.ts';
+import type { Disk, DiskFile, Done } from '#engine/base/disk.ts';
 import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 
 /** May change the bytes that were read at `positionBytes` of the file `path`. */

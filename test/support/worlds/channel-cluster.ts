@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { LogLevels } from '#engine/base/log-levels.ts';
 import type { Transport } from '#engine/base/transport.ts';
 import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
 import { Controller } from '#engine/controller/controller.ts';
@@ -11,13 +12,12 @@ import type { ControllerClient } from '#engine/controller-access/channel/control
 import { createControllerChannels } from '#engine/controller-access/channel/create-controller-channels.ts';
 import { localController } from '#engine/controller-access/channel/local-controller.ts';
 import { ControllerListener } from '#engine/controller-access/listener/controller-listener.ts';
+import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import type { QuorumDescription } from '#engine/quorum/metadata-log.ts';
 import { RpcClient } from '#engine/rpc/rpc-client.ts';
-import { LogLevels } from '../../../engine/base/log-levels.ts';
-import { digests } from '../../../engine/io/digests.ts';
 import { testAuthentication } from '../clients/test-authentication.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { bootstrapLevels, serverProperties, settings } from './controller-fixture.ts';

@@ -1,20 +1,20 @@
 /** Runs compaction jobs on the test's thread, over any disk. */
-import type { Compression } from '../../../engine/base/codec.ts';
-import type { Disk } from '../../../engine/base/disk.ts';
-import { promised } from '../../../engine/base/promised.ts';
-import { cleanLog } from '../../../engine/log/compaction/clean-log.ts';
+import type { Compression } from '#engine/base/codec.ts';
+import type { Disk } from '#engine/base/disk.ts';
+import { promised } from '#engine/base/promised.ts';
+import { cleanLog } from '#engine/log/compaction/clean-log.ts';
 import type {
   CleaningJobs,
   CleaningReport,
   CleaningRequest,
   CleaningSettings,
   ReplaceVerdict,
-} from '../../../engine/log/compaction/cleaning-request.ts';
-import type { CleaningPlan } from '../../../engine/log/compaction/plan-cleaning.ts';
-import { CleanerThrottle } from '../../../engine/log/compaction/throttle.ts';
-import type { PartitionLog } from '../../../engine/log/partition-log.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
-import { compression as nativeCompression } from '../../../native-bindings/compression.ts';
+} from '#engine/log/compaction/cleaning-request.ts';
+import type { CleaningPlan } from '#engine/log/compaction/plan-cleaning.ts';
+import { CleanerThrottle } from '#engine/log/compaction/throttle.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression as nativeCompression } from '#native/compression.ts';
 import { ManualClock } from './log-fixture.ts';
 
 export interface JobHooks {

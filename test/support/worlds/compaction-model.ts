@@ -1,20 +1,20 @@
 /** A reference model that naively compacts a list of records, and a load that fills both it and the real log. */
-import { type CompressionCodec, compressionCodec } from '../../../engine/base/codec.ts';
-import { completed } from '../../../engine/base/promised.ts';
-import type { PartitionLog } from '../../../engine/log/partition-log.ts';
-import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
-import { BatchBuilder } from '../../../engine/protocol/records/batch-builder.ts';
+import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
+import { completed } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import {
   batchBaseOffset,
   batchCodec,
   batchIsControl,
   batchLastOffset,
   batchSizeBytes,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
-import { splitBatches } from '../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
-import { compression } from '../../../native-bindings/compression.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import type { SeededRandom } from '../samples/seeded-random.ts';
 import { readFrom, testMarker } from './log-fixture.ts';
 

@@ -1,11 +1,11 @@
-import type { Transport } from '../../../engine/base/transport.ts';
-import { Metrics } from '../../../engine/metrics/metrics.ts';
-import { Connection, type RequestHandler } from '../../../engine/net/connection.ts';
-import type { Exchange } from '../../../engine/net/exchange.ts';
-import { Arena } from '../../../engine/ring/arena.ts';
-import { HeapBudget, ShardIngress } from '../../../engine/shard/shard-ingress.ts';
-import { MemoryShortage } from '../../../engine/threads/memory-shortage.ts';
-import { Waiters } from '../../../engine/threads/waiters.ts';
+import type { Transport } from '#engine/base/transport.ts';
+import { Metrics } from '#engine/metrics/metrics.ts';
+import { Connection, type RequestHandler } from '#engine/net/connection.ts';
+import type { Exchange } from '#engine/net/exchange.ts';
+import { Arena } from '#engine/ring/arena.ts';
+import { HeapBudget, ShardIngress } from '#engine/shard/shard-ingress.ts';
+import { MemoryShortage } from '#engine/threads/memory-shortage.ts';
+import { Waiters } from '#engine/threads/waiters.ts';
 
 /** A socket whose kernel side is driven by the test. Each read uses the buffer chosen right after the previous read. */
 export class FakeTransport implements Transport {

@@ -1,12 +1,12 @@
-import { BrokerSessions } from '../../../engine/controller/broker-sessions.ts';
-import { rulesOfDefinitions } from '../../../engine/controller/config-definitions.ts';
-import type { Decision, DecisionContext } from '../../../engine/controller/decision.ts';
-import { digests } from '../../../engine/io/digests.ts';
-import { parseBrokerConfig } from '../../../engine/metadata/config/broker-config.ts';
-import { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
-import { recordKey } from '../../../engine/metadata/metadata-record.ts';
-import type { MetadataRecord } from '../../../engine/protocol/record-frame.ts';
-import { anonymous } from '../../../engine/security/principal.ts';
+import { BrokerSessions } from '#engine/controller/broker-sessions.ts';
+import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
+import type { Decision, DecisionContext } from '#engine/controller/decision.ts';
+import { digests } from '#engine/io/digests.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { recordKey } from '#engine/metadata/metadata-record.ts';
+import type { MetadataRecord } from '#engine/protocol/record-frame.ts';
+import { anonymous } from '#engine/security/principal.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 
 export const directory1 = 'moKf96qFXlheT5A2kpuclQ';

@@ -1,4 +1,4 @@
-import type { DirectoryEntry, Disk, DiskError, DiskFile, Done } from '../../../engine/base/disk.ts';
+import type { DirectoryEntry, Disk, DiskError, DiskFile, Done } from '#engine/base/disk.ts';
 
 /** Wraps a Disk's calls in promises that reject with its DiskError, for sequential tests. */
 export class DiskCalls {

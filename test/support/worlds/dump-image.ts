@@ -1,4 +1,4 @@
-import type { MetadataImage } from '../../../engine/metadata/image/metadata-image.ts';
+import type { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 
 /** Returns the committed image as plain data in a canonical order, so that equal images have equal dumps. */
 export function dumpCommitted({ committed }: MetadataImage): object {

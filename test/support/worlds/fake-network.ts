@@ -1,5 +1,5 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 
 /** Accepts a connection, or returns null to refuse it. */
 type Accept = (transport: Transport) => TransportEvents | null;

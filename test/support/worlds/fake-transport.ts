@@ -1,4 +1,4 @@
-import type { Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 
 /** One end of a connection whose other end is the test. */
 export class FakeTransport implements Transport {

@@ -1,4 +1,4 @@
-import type { DirectoryEntry, Disk, DiskFile, Done } from '../../../engine/base/disk.ts';
+import type { DirectoryEntry, Disk, DiskFile, Done } from '#engine/base/disk.ts';
 
 export type ForwardedOperation =
   | {

@@ -11,10 +11,10 @@ import {
   StoreError,
   type StoreFailure,
   type UnfinishedUpload,
-} from '../../../engine/base/object-store.ts';
-import { checkKey, checkPrefix } from '../../../engine/buckets/object-keys.ts';
-import { boundsOf } from '../../../engine/buckets/pieces.ts';
-import { checkSignal, untilStopped } from '../../../engine/buckets/stopping.ts';
+} from '#engine/base/object-store.ts';
+import { checkKey, checkPrefix } from '#engine/buckets/object-keys.ts';
+import { boundsOf } from '#engine/buckets/pieces.ts';
+import { checkSignal, untilStopped } from '#engine/buckets/stopping.ts';
 
 export type BucketCall = 'put' | 'get' | 'head' | 'list' | 'delete';
 

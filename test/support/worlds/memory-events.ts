@@ -1,4 +1,4 @@
-import type { FileRange, Transport, TransportEvents } from '../../../engine/base/transport.ts';
+import type { FileRange, Transport, TransportEvents } from '#engine/base/transport.ts';
 
 /** Records a transport's events. Reads go to a shared buffer of `landingBytes`. */
 export class MemoryEvents implements TransportEvents {

@@ -1,10 +1,10 @@
-import { metadataLogLimits } from '../../../engine/base/metadata-limits.ts';
-import type { ControllerLog } from '../../../engine/controller/metadata-log.ts';
-import type { MetadataRecord } from '../../../engine/protocol/record-frame.ts';
-import { MetadataLogError } from '../../../engine/quorum/metadata-log.ts';
-import { loadMetadataRecordCodec } from '../../../engine/quorum/metadata-record-codec.ts';
-import { MetadataBatchWriter } from '../../../engine/quorum/raft-records.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+import { metadataLogLimits } from '#engine/base/metadata-limits.ts';
+import type { ControllerLog } from '#engine/controller/metadata-log.ts';
+import type { MetadataRecord } from '#engine/protocol/record-frame.ts';
+import { MetadataLogError } from '#engine/quorum/metadata-log.ts';
+import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
+import { MetadataBatchWriter } from '#engine/quorum/raft-records.ts';
+import { checksum } from '#native/checksum.ts';
 
 const batches = new MetadataBatchWriter(checksum, await loadMetadataRecordCodec());
 

@@ -1,7 +1,7 @@
 /** `__remote_log_metadata` in memory, and links between a tier and its shards on one thread. */
-import type { Clock } from '../../../engine/base/clock.ts';
-import { Link } from '../../../engine/remote/link.ts';
-import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '../../../engine/remote/metadata-topic.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import { Link } from '#engine/remote/link.ts';
+import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '#engine/remote/metadata-topic.ts';
 
 const recordsPerRead = 500;
 

@@ -1,4 +1,4 @@
-import type { MirrorStore, MirrorTable, MirrorTableName } from '../../../engine/base/mirror-store.ts';
+import type { MirrorStore, MirrorTable, MirrorTableName } from '#engine/base/mirror-store.ts';
 
 /** An in-memory store for one mirror's state. Changes are immediately visible to all its users. */
 export class MemoryMirrorStore implements MirrorStore {

@@ -12,9 +12,9 @@ import {
   batchMaxTimestamp,
   batchProducerEpoch,
   batchProducerId,
-} from '../../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../../engine/protocol/records/record-cursor.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { checksum } from '#native/checksum.ts';
 
 export interface ModelProducer {
   readonly epoch: number;

@@ -1,5 +1,5 @@
-import { diskLimits } from '../../../engine/base/io-limits.ts';
-import { SpeedPolicy } from '../../../engine/io/disk/speed-policy.ts';
+import { diskLimits } from '#engine/base/io-limits.ts';
+import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 
 const forEver = Number.MAX_SAFE_INTEGER;
 

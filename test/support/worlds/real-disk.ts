@@ -1,7 +1,7 @@
-import { systemClock } from '../../../engine/io/clock.ts';
-import { DescriptorCache } from '../../../engine/io/disk/descriptor-cache.ts';
-import { DirectoryState } from '../../../engine/io/disk/directory-state.ts';
-import { RealDisk, type RealDiskOptions } from '../../../engine/io/disk/real-disk.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
+import { DirectoryState } from '#engine/io/disk/directory-state.ts';
+import { RealDisk, type RealDiskOptions } from '#engine/io/disk/real-disk.ts';
 import { MemoryLogger } from './memory-logger.ts';
 
 /** Creates a RealDisk over a directory, with defaults for everything that the test does not specify. */

@@ -1,4 +1,4 @@
-import type { Random } from '../../../engine/base/random.ts';
+import type { Random } from '#engine/base/random.ts';
 import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 import { parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { PartitionState } from '../../../engine/metadata/image/partition-state.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
-import { decodeAlterPartitionRequest } from '../../../engine/protocol/generated/alter-partition-request.js';
-import { encodeAlterPartitionResponse } from '../../../engine/protocol/generated/alter-partition-response.js';
-import { Reader } from '../../../engine/protocol/reader.ts';
-import { directoryId } from '../../../engine/protocol/uuid.ts';
-import { Writer } from '../../../engine/protocol/writer.ts';
+import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { decodeAlterPartitionRequest } from '#engine/protocol/generated/alter-partition-request.js';
+import { encodeAlterPartitionResponse } from '#engine/protocol/generated/alter-partition-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { directoryId } from '#engine/protocol/uuid.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 
 const version = 3;
 

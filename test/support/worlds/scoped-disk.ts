@@ -1,5 +1,5 @@
 /** Exposes a subdirectory of another Disk as a Disk, so that several log directories lose power together. */
-import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done } from '../../../engine/base/disk.ts';
+import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done } from '#engine/base/disk.ts';
 
 class ScopedFile implements DiskFile {
   readonly path: string;

@@ -1,4 +1,4 @@
-import { assert } from '../../../engine/base/assert.ts';
+import { assert } from '#engine/base/assert.ts';
 import {
   type DirectoryEntry,
   type Disk,
@@ -8,8 +8,8 @@ import {
   type Done,
   type ReadEntry,
   type SmallWrite,
-} from '../../../engine/base/disk.ts';
-import { joinedBytes } from '../../../engine/base/joined-bytes.ts';
+} from '#engine/base/disk.ts';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
 

@@ -1,5 +1,5 @@
-import { DiskError } from '../../../engine/base/disk.ts';
-import type { Random } from '../../../engine/base/random.ts';
+import { DiskError } from '#engine/base/disk.ts';
+import type { Random } from '#engine/base/random.ts';
 import {
   applyData,
   type DataChange,

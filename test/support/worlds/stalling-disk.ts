@@ -1,5 +1,5 @@
-import type { Clock } from '../../../engine/base/clock.ts';
-import type { Disk } from '../../../engine/base/disk.ts';
+import type { Clock } from '#engine/base/clock.ts';
+import type { Disk } from '#engine/base/disk.ts';
 import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 
 export interface Stalls {

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../engine/base/clock.ts';
+import type { Clock, Timer } from '#engine/base/clock.ts';
 
 /** A clock that only advances manually, and fires timers as it passes them. */
 export class SteppedClock implements Clock {

@@ -1,7 +1,7 @@
 /** Contract tests that every ObjectStore must pass. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { listAll, type ObjectStore } from '../../../engine/base/object-store.ts';
+import { listAll, type ObjectStore } from '#engine/base/object-store.ts';
 import { bytesOf, noise } from '../samples/tiered-segments.ts';
 import { MemoryBucket } from './memory-bucket.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { endWithUs } from '../../../bench/children.ts';
+import { endWithUs } from '#bench/children.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 test('child processes share one exit listener, which is removed when they have exited', async () => {

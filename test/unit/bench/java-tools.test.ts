@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readConsumerPerformance, readProducerPerformance } from '../../../bench/java-tools.ts';
+import { readConsumerPerformance, readProducerPerformance } from '#bench/java-tools.ts';
 
 test('only the totals after the warm-up are used', () => {
   const said = `1000 records sent, 10.0 records/sec (0.50 MB/sec), 1.0 ms avg latency, 2.0 ms max latency.

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { findBenchmark } from '../../../bench/openmessaging/installation.ts';
-import { figuresOf, parseProgressLine } from '../../../bench/openmessaging/reports.ts';
+import { findBenchmark } from '#bench/openmessaging/installation.ts';
+import { figuresOf, parseProgressLine } from '#bench/openmessaging/reports.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 test("the benchmark's ten-second line yields the rate and the publish latency, not the publish delay", () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readOptions } from '../../../bench/options.ts';
+import { readOptions } from '#bench/options.ts';
 
 const read = (...args: string[]) => readOptions(args, 'host')!;
 

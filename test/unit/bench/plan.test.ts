@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { longWorkloads, readOptions, workloadNames } from '../../../bench/options.ts';
-import { planOf } from '../../../bench/suite.ts';
+import { longWorkloads, readOptions, workloadNames } from '#bench/options.ts';
+import { planOf } from '#bench/suite.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
 const plan = (...args: string[]) => planOf(readOptions(args, 'host')!);

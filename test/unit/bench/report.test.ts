@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readOptions } from '../../../bench/options.ts';
-import { lineOf } from '../../../bench/report.ts';
+import { readOptions } from '#bench/options.ts';
+import { lineOf } from '#bench/report.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
 test('a result records its flags, but no local paths', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { soakChart } from '../../../bench/soak/chart.ts';
-import type { Timeline } from '../../../bench/soak/soak.ts';
-import { problemsOf, verdictOf } from '../../../bench/soak/stability.ts';
+import { soakChart } from '#bench/soak/chart.ts';
+import type { Timeline } from '#bench/soak/soak.ts';
+import { problemsOf, verdictOf } from '#bench/soak/stability.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
 /** One series, sampled every ten seconds. */

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { commandOf } from '../../../bin/command-words.js';
+import { commandOf } from '#bin/command-words.js';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const root = resolve(import.meta.dirname, '../../..');

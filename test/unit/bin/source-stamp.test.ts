@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { bundles, isBundled, sourceStamp } from '../../../bin/source-stamp.js';
-import { threadModuleUrl } from '../../../workers/thread-module-url.ts';
+import { bundles, isBundled, sourceStamp } from '#bin/source-stamp.js';
+import { threadModuleUrl } from '#workers/thread-module-url.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
 test('the stamp changes if and only if a source file changes', () => {

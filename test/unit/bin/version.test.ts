@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { run } from '../../../cli/millrace/main.ts';
-import { millraceVersion } from '../../../engine/coordinator/version.ts';
-import { sourceCommit } from '../../../engine/io/build-commit.ts';
+import { run } from '#cli/millrace/main.ts';
+import { millraceVersion } from '#engine/coordinator/version.ts';
+import { sourceCommit } from '#engine/io/build-commit.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readRecords } from '../../../client/read-records.ts';
+import { readRecords } from '#client/read-records.ts';
 import { testBatch, testMarker } from '../../support/worlds/log-fixture.ts';
 
 test("a fetch that starts at an abort marker returns the producer's next transaction", () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { connect } from '#client/client.ts';
+import { type KafkaError, NoResponse } from '#client/errors.ts';
+import { partitionOfKey } from '#client/partitioner.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { connect } from '../../../client/client.ts';
-import { type KafkaError, NoResponse } from '../../../client/errors.ts';
-import { partitionOfKey } from '../../../client/partitioner.ts';
 import { type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { ClientConnection } from '#client/connection.ts';
+import { NoResponse } from '#client/errors.ts';
+import { defaultSettings } from '#client/settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { ClientConnection } from '../../../client/connection.ts';
-import { NoResponse } from '../../../client/errors.ts';
-import { defaultSettings } from '../../../client/settings.ts';
 import { respondToFrame, type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 

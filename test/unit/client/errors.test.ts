@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KafkaError } from '../../../client/errors.ts';
-import { errorCode, errorMessage } from '../../../engine/protocol/errors.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
 
 test("an error has the broker's message, or else the default message of its code", () => {
   const code = errorCode.COORDINATOR_NOT_AVAILABLE;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planFetches } from '../../../client/share/fetch-plan.ts';
+import { planFetches } from '#client/share/fetch-plan.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 
 const leader = (node: number, hasBacklog = false) => ({ node, isFree: true, hasBacklog, lastFetchMs: 0 });

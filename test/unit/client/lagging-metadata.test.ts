@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { connect } from '../../../client/client.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 
 const nodeIds = [0, 1, 2];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { repositoryRoot } from '../../../tools/source-files.ts';
+import { repositoryRoot } from '#tools/source-files.ts';
 
 test('commands and routes use the listings that report their gaps', () => {
   const files = globSync('{cli,client,embed,gateway,operations}/**/*.ts', { cwd: repositoryRoot });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readRecords } from '../../../client/read-records.ts';
-import { errorCode } from '../../../engine/protocol/errors.ts';
+import { readRecords } from '#client/read-records.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { oldBatch, oldRecordAt, oldRecords } from '../../support/samples/old-batches.ts';
 
 const from = { topic: 'old', partition: 0 };

@@ -1,11 +1,11 @@
 /** The client against a scripted broker that has the versions of Apache Kafka 2.1. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { connect } from '#client/client.ts';
+import { groupOffsets } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { plainClient } from '#engine/security/sasl/plain.ts';
-import { connect } from '../../../client/client.ts';
-import { groupOffsets } from '../../../client/groups.ts';
 import { type Script, ScriptedBroker } from '../../support/clients/scripted-broker.ts';
 
 const maxVersions = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { KafkaError, NoResponse } from '#client/errors.ts';
+import { type RetryOptions, withRetries } from '#client/with-retries.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { KafkaError, NoResponse } from '../../../client/errors.ts';
-import { type RetryOptions, withRetries } from '../../../client/with-retries.ts';
 
 /** Fails with each error in turn, and then returns whether the last attempt was a retry. */
 function failing(errors: Error[], options?: RetryOptions): Promise<boolean> {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import { type Compression, CompressionError, compressionCodec } from '../../../engine/base/codec.ts';
-import { batchLimits } from '../../../engine/base/limits.ts';
-import { canInflateInline, inflateInline } from '../../../native-bindings/brief-inflate.ts';
-import { staleNatives } from '../../../native-bindings/build.ts';
-import { compression, plainCompression } from '../../../native-bindings/compression.ts';
-import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
+import { type Compression, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { batchLimits } from '#engine/base/limits.ts';
+import { canInflateInline, inflateInline } from '#native/brief-inflate.ts';
+import { staleNatives } from '#native/build.ts';
+import { compression, plainCompression } from '#native/compression.ts';
+import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import fc from '../../support/samples/fast-check.ts';

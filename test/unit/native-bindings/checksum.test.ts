@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Checksum } from '../../../engine/base/codec.ts';
-import { builtChecksum, plainChecksum } from '../../../native-bindings/checksum.ts';
-import { nativeRecords } from '../../../native-bindings/native-records.ts';
+import type { Checksum } from '#engine/base/codec.ts';
+import { builtChecksum, plainChecksum } from '#native/checksum.ts';
+import { nativeRecords } from '#native/native-records.ts';
 
 /** The path for CPUs without wider instructions. */
 const byInstruction: Checksum | null =

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type CompressionCodec, CompressionError, compressionCodec } from '../../../engine/base/codec.ts';
-import { batchHeaderBytes } from '../../../engine/protocol/batch-layout.ts';
-import { checksum } from '../../../native-bindings/checksum.ts';
-import { chosenCompression, compression, plainCompression } from '../../../native-bindings/compression.ts';
+import { type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import { checksum } from '#native/checksum.ts';
+import { chosenCompression, compression, plainCompression } from '#native/compression.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { askJava, type JavaRequest, toBase64 } from '../../support/apache/java-batches.ts';
 import { bombs } from '../../support/samples/bombs.ts';

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Compression, CompressionError, compressionCodec } from '../../../engine/base/codec.ts';
-import { compression, plainCompression } from '../../../native-bindings/compression.ts';
-import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
+import { type Compression, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { compression, plainCompression } from '#native/compression.ts';
+import { xxhash32 } from '#native/xxhash32.ts';
 
 const secret = Buffer.from('another client sent this');
 const kinds = [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { lazyNative, loadPrebuilt, missingNatives } from '../../../native-bindings/load-native.ts';
+import { lazyNative, loadPrebuilt, missingNatives } from '#native/load-native.ts';
 
 const require = createRequire(import.meta.url);
 

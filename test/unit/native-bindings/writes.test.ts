@@ -3,8 +3,8 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { writeByNode } from '../../../engine/io/disk/transfer.ts';
-import { nativeWriteNow, openWriterThread, writeColumn } from '../../../native-bindings/writes.ts';
+import { writeByNode } from '#engine/io/disk/transfer.ts';
+import { nativeWriteNow, openWriterThread, writeColumn } from '#native/writes.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const forEver = 600_000;

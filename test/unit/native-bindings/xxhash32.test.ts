@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { xxhash32 } from '../../../native-bindings/xxhash32.ts';
+import { xxhash32 } from '#native/xxhash32.ts';
 
 /** Hashes from the reference implementation, with seed 0. */
 const known: readonly (readonly [string, number])[] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readAudit } from '../../../tools/advisories.ts';
-import { licenceTexts, listLicences } from '../../../tools/licences.ts';
+import { readAudit } from '#tools/advisories.ts';
+import { licenceTexts, listLicences } from '#tools/licences.ts';
 
 test('packages are listed by licence, and restrictive licences are reported', () => {
   const { lines, refused } = listLicences({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { test } from 'node:test';
-import { listFiles, readSource, repositoryRoot } from '../../../tools/source-files.ts';
+import { listFiles, readSource, repositoryRoot } from '#tools/source-files.ts';
 
 const pages = listFiles().filter((path) => path.endsWith('.md'));
 const folders = readdirSync(repositoryRoot, { withFileTypes: true })

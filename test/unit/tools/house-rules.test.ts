@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { importCycles } from '../../../tools/import-cycles.ts';
-import { layerViolations, readLayerTable } from '../../../tools/layers.ts';
-import { listFiles } from '../../../tools/source-files.ts';
-import { tidyTree } from '../../../tools/tidy/main.ts';
-import { sharedNames, sharedNamesInTree } from '../../../tools/tidy/names.ts';
-import { tidy } from '../../../tools/tidy/rules.ts';
+import { importCycles } from '#tools/import-cycles.ts';
+import { layerViolations, readLayerTable } from '#tools/layers.ts';
+import { listFiles } from '#tools/source-files.ts';
+import { tidyTree } from '#tools/tidy/main.ts';
+import { sharedNames, sharedNamesInTree } from '#tools/tidy/names.ts';
+import { tidy } from '#tools/tidy/rules.ts';
 
 test('imports follow the table of layers', () => {
   assert.deepEqual(layerViolations(readLayerTable(), listFiles()), []);

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as esbuild from 'esbuild';
-import { shortenLocalNames } from '../../../tools/shorten-local-names.ts';
+import { shortenLocalNames } from '#tools/shorten-local-names.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 test('a bundle loses the names of its local variables, but not those in stack traces', async (t) => {

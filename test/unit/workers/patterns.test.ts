@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClientPatterns, type PatternTask, tryPatterns } from '../../../workers/patterns.ts';
+import { ClientPatterns, type PatternTask, tryPatterns } from '#workers/patterns.ts';
 import { assertProportional } from '../../support/nodes/growth.ts';
 
 test('an expression must match the whole text, and an invalid one gives its error', async () => {

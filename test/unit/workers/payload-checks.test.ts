@@ -5,12 +5,12 @@ import { type CompletedBatch, completeBatch } from '#engine/log/validation/compl
 import { errorCode } from '#engine/protocol/errors.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { PayloadChecks } from '#workers/payload-checks.ts';
 import { SchemaResponses } from '../../../gateway/payload-checks/schema-responses.ts';
 import { digestOf } from '../../../gateway/registry/guid.ts';
 import { RegistryState } from '../../../gateway/registry/state.ts';
 import type { SchemaVersion } from '../../../gateway/registry/types.ts';
 import { SchemaPublisher } from '../../../gateway/schema-publisher.ts';
-import { PayloadChecks } from '../../../workers/payload-checks.ts';
 import { builderWith, type SampleRecord } from '../../support/samples/record-samples.ts';
 import { schemaRecord, withSchema } from '../../support/samples/schema-records.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';

@@ -1,8 +1,8 @@
 /** Keeps the bytes of all replicas below a limit. A deleted topic counts until the brokers have removed its files. */
-import type { Client } from '../../../../client/client.ts';
-import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 
 /** For clusters that do not report their free space or their configuration. */
 const fallback = { maxBytes: 5e9, deleteDelayMs: 60_000 };

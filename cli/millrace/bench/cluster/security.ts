@@ -1,11 +1,11 @@
 /** Mutual TLS on every listener of the benchmark's own nodes, and ACLs for its clients. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAcls } from '../../../../client/acls.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { createAcls } from '#client/acls.ts';
+import { KafkaError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import {
   aclAny,
   aclOperation,
@@ -13,7 +13,7 @@ import {
   aclPermission,
   aclResource,
   clusterName,
-} from '../../../../engine/security/acl-codes.ts';
+} from '#engine/security/acl-codes.ts';
 import { connectTo } from '../../../kit/connect.ts';
 import { makeAuthority, makeCertificate } from '../../certificates/issue.ts';
 import type { LocalNode } from '../../cluster/layout.ts';

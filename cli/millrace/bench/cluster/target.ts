@@ -1,13 +1,13 @@
 /** A cluster that is being measured. */
 
 import type { Writable } from 'node:stream';
-import { describeAcls } from '../../../../client/acls.ts';
-import { parseAddresses } from '../../../../client/addresses.ts';
-import type { Client } from '../../../../client/client.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { describeAcls } from '#client/acls.ts';
+import { parseAddresses } from '#client/addresses.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { connectTo } from '../../../kit/connect.ts';

@@ -1,12 +1,12 @@
 /** The topics of a run. No others are ever written to or deleted. */
 
 import { randomBytes } from 'node:crypto';
-import type { Client } from '../../../../client/client.ts';
-import { KafkaError, throwIfError } from '../../../../client/errors.ts';
-import { deleteGroup } from '../../../../client/groups.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { deleteGroup } from '#client/groups.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { LoadPartition } from '../load/workload.ts';
 
 const requestTimeoutMs = 25_000;

@@ -1,10 +1,10 @@
 /** Record batches that are built and compressed before a round. Each send only needs a new header. */
-import { compressionCodec } from '../../../../engine/base/codec.ts';
-import { batchHeaderBytes, batchLayout } from '../../../../engine/protocol/batch-layout.ts';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { writeInt16, writeInt32, writeInt64 } from '../../../../engine/protocol/records/big-endian.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
-import { compression } from '../../../../native-bindings/compression.ts';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { batchHeaderBytes, batchLayout } from '#engine/protocol/batch-layout.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { writeInt16, writeInt32, writeInt64 } from '#engine/protocol/records/big-endian.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { keyBytes, keyOf, valueFor } from './payloads.ts';
 import type { Workload } from './workload.ts';
 

@@ -1,20 +1,15 @@
 /** A consumer that verifies the checksum of every batch and looks it up in the ledger. */
 
-import type { KnownBroker } from '../../../../client/broker.ts';
-import type { KnownCluster } from '../../../../client/cluster.ts';
-import { KafkaError, throwIfError } from '../../../../client/errors.ts';
-import { backOff, defaultRetryTimeoutMs, isRetriable, withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import type { PartitionData } from '../../../../engine/protocol/generated/fetch-response.js';
-import {
-  batchCrc,
-  batchNextOffset,
-  batchRecordCount,
-  isIntactBatch,
-} from '../../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import type { KnownBroker } from '#client/broker.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { backOff, defaultRetryTimeoutMs, isRetriable, withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { PartitionData } from '#engine/protocol/generated/fetch-response.js';
+import { batchCrc, batchNextOffset, batchRecordCount, isIntactBatch } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import { type ConsumerPosition, LoadFetchSession } from './fetch-session.ts';
 import { LeaderConnections } from './leaders.ts';
 import type { Ledger } from './ledger.ts';

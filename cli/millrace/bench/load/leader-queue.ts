@@ -2,11 +2,11 @@
  * A producer's records for the partitions that one broker led when the round began. Each queue has its own schedule and
  * its own retries, so a slow broker delays only its own records.
  */
-import type { KnownCluster } from '../../../../client/cluster.ts';
-import { KafkaError, throwIfError } from '../../../../client/errors.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { batchCrc } from '../../../../engine/protocol/records/batch-view.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { batchCrc } from '#engine/protocol/records/batch-view.ts';
 import { headerFor, type PrebuiltBatches } from './batches.ts';
 import type { LeaderConnections } from './leaders.ts';
 import type { UnreadBatch } from './ledger.ts';

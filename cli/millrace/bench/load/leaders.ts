@@ -1,6 +1,6 @@
-import type { KnownBroker } from '../../../../client/broker.ts';
-import type { KnownCluster } from '../../../../client/cluster.ts';
-import type { ClientConnections } from '../../../../client/connections.ts';
+import type { KnownBroker } from '#client/broker.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import type { ClientConnections } from '#client/connections.ts';
 import type { LoadPartition } from './workload.ts';
 
 /** The connections of one producer or consumer to the leaders of its partitions. */

@@ -2,7 +2,7 @@
  * The batches that were sent and have not been read yet. A batch is identified by its partition and its checksum, which
  * covers the producer's sequence, the timestamp and every record. Batches with equal contents are interchangeable.
  */
-import { Fifo } from '../../../../engine/base/fifo.ts';
+import { Fifo } from '#engine/base/fifo.ts';
 
 /** Records that became due at regular intervals. */
 export interface DueRecords {

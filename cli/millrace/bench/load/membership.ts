@@ -1,7 +1,7 @@
 /** A consumer's membership in a group of its own, with the default intervals of Apache Kafka's consumer. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { KnownCluster } from '../../../../client/cluster.ts';
-import { GroupMember } from '../../../../client/group-member.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import { GroupMember } from '#client/group-member.ts';
 import type { ConsumerPosition } from './fetch-session.ts';
 
 const commitIntervalMs = 5000;

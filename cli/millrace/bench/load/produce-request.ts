@@ -1,14 +1,14 @@
 /** Sends a Produce request without copying the records of its larger batches. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { KnownBroker } from '../../../../client/broker.ts';
-import { assert } from '../../../../engine/base/assert.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { batchHeaderBytes } from '../../../../engine/protocol/batch-layout.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { encodeProduceRequest } from '../../../../engine/protocol/generated/produce-request.js';
-import { decodeProduceResponse } from '../../../../engine/protocol/generated/produce-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { splicedFromBytes, Writer } from '../../../../engine/protocol/writer.ts';
+import type { KnownBroker } from '#client/broker.ts';
+import { assert } from '#engine/base/assert.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
+import { decodeProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { splicedFromBytes, Writer } from '#engine/protocol/writer.ts';
 import type { PrebuiltBatch } from './batches.ts';
 import type { LoadPartition } from './workload.ts';
 

@@ -1,8 +1,8 @@
 /** A producer of prebuilt batches, with a connection and a queue for each leader. */
-import type { KnownCluster } from '../../../../client/cluster.ts';
-import { throwIfError } from '../../../../client/errors.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import type { KnownCluster } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { LeaderQueue, type ProducerContext, type QueueOwner } from './leader-queue.ts';
 import { LeaderConnections } from './leaders.ts';
 import { Schedule } from './schedule.ts';

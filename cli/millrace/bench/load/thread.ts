@@ -1,8 +1,8 @@
 /** The entry point of a generator thread. It lives for a whole run, so that its code stays compiled. */
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
-import { codecsOf } from '../../../../client/api.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { codecsOf } from '#client/api.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { PrebuiltBatches } from './batches.ts';
 import { ThreadRound, type ThreadTask } from './thread-round.ts';
 import type { Workload } from './workload.ts';

@@ -1,5 +1,5 @@
 /** Describes the load that the generator produces and consumes. */
-import type { compressionCodec } from '../../../../engine/base/codec.ts';
+import type { compressionCodec } from '#engine/base/codec.ts';
 
 export interface Payload {
   /** The share of each value that is random. The rest is zeros. Null: text that compresses by about half. */

@@ -1,9 +1,9 @@
 /** Grows a cluster in steps, until the target count or a limit. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KnownCluster } from '../../../../client/cluster.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { encodeMetadataRequest } from '../../../../engine/protocol/generated/metadata-request.js';
-import { Writer } from '../../../../engine/protocol/writer.ts';
+import { KnownCluster } from '#client/cluster.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
+import { Writer } from '#engine/protocol/writer.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { clientSettings } from '../../../kit/connect.ts';
 import type { BenchTarget } from '../cluster/target.ts';

@@ -1,8 +1,8 @@
 /** Measures a fully grown cluster: first writes and, on the benchmark's own nodes, failures and restarts. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
+import { alterReassignments, listReassignments } from '#client/reassignments.ts';
+import { withRetries } from '#client/with-retries.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { LocalNodes } from '../cluster/local-nodes.ts';

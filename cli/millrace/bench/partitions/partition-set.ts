@@ -4,16 +4,16 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byTopic } from '../../../../client/call-leaders.ts';
-import type { TopicPartition } from '../../../../client/cluster.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { isRetriable } from '../../../../client/with-retries.ts';
-import { zeroUuid } from '../../../../engine/base/brands.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import type { MetadataResponsePartition } from '../../../../engine/protocol/generated/metadata-response.js';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { byTopic } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { isRetriable } from '#client/with-retries.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MetadataResponsePartition } from '#engine/protocol/generated/metadata-response.js';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { inParallel } from '../../../../operations/backup/in-parallel.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { BenchTarget } from '../cluster/target.ts';

@@ -1,6 +1,6 @@
 /** `millrace bench partitions`: one run for each partition count, on each cluster. */
-import { describeMembers } from '../../../../client/quorum.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
+import { describeMembers } from '#client/quorum.ts';
+import { withRetries } from '#client/with-retries.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Session } from '../session.ts';

@@ -1,7 +1,7 @@
 /** The results of a run, as they are written to JSON. Figures are named with their unit last: `p99 ms`. */
 
 import { readFileSync, statSync } from 'node:fs';
-import * as json from '../../../../engine/base/json-shapes.ts';
+import * as json from '#engine/base/json-shapes.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { Buckets } from '../load/histogram.ts';
 import { parseLines, reportOfLines } from './suite-lines.ts';

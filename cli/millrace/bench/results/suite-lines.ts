@@ -1,6 +1,6 @@
 /** Parses the result log of a checkout's benchmarks, which has one line per workload, and converts it to a report. */
 
-import * as json from '../../../../engine/base/json-shapes.ts';
+import * as json from '#engine/base/json-shapes.ts';
 import { machineText } from '../cluster/process-stats.ts';
 import { warmUpWarnings } from '../scenarios/rounds.ts';
 import type { BenchReport, Figures, Measurement } from './report.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import * as json from '../../../../engine/base/json-shapes.ts';
+import * as json from '#engine/base/json-shapes.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { limits } from '../limits.ts';
 import type { Payload, Workload } from '../load/workload.ts';

@@ -3,12 +3,12 @@
  * load.
  */
 
-import { KnownCluster } from '../../../../client/cluster.ts';
-import { throwIfError } from '../../../../client/errors.ts';
-import type { ConnectSettings } from '../../../../client/settings.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { KnownCluster } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { sizeText } from '../../../../operations/size-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { clientSettings } from '../../../kit/connect.ts';

@@ -1,5 +1,5 @@
 /** Translates kafka-gitops services, roles and custom ACLs into the same ACLs that kafka-gitops creates. */
-import { clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
+import { clusterName, wildcard } from '#engine/security/acl-codes.ts';
 import type { DesiredState } from '../desired-state.ts';
 import { Field, parseFields, readText } from '../field.ts';
 import { addAcls, principalOf, resourceTypes } from './parts.ts';

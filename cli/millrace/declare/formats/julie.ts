@@ -1,5 +1,5 @@
 /** Reads JulieOps topologies, with the names and ACLs that its default settings produce. */
-import { type AclResource, clusterName, wildcard } from '../../../../engine/security/acl-codes.ts';
+import { type AclResource, clusterName, wildcard } from '#engine/security/acl-codes.ts';
 import type { DesiredState, Resources } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { compatibilityOf, limitOf, principalOf, schemaOf, settingsOf, topicOf } from './parts.ts';

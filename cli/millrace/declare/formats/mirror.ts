@@ -1,6 +1,6 @@
 /** An entry of the section `mirrors`. Its fields are the flags of `millrace mirror create`. */
 import { InvalidArgumentError } from 'commander';
-import { mirrorNamePattern } from '../../../../engine/base/mirror.ts';
+import { mirrorNamePattern } from '#engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
 import {
   checkedPattern,

@@ -1,6 +1,6 @@
 /** Parsers shared by several formats. */
 import { extname } from 'node:path';
-import type { AclContent } from '../../../../engine/metadata/acls.ts';
+import type { AclContent } from '#engine/metadata/acls.ts';
 import {
   type AclResource,
   aclOperation,
@@ -10,7 +10,7 @@ import {
   clusterName,
   operationsOn,
   wildcard,
-} from '../../../../engine/security/acl-codes.ts';
+} from '#engine/security/acl-codes.ts';
 import type { DeclaredTopic, DesiredState, GivenSettings, SchemaVersion } from '../desired-state.ts';
 import { type Field, readText } from '../field.ts';
 import { type Secret, secretOf } from '../secrets.ts';

@@ -1,6 +1,6 @@
 /** Strimzi's KafkaTopic and KafkaUser resources. */
 import { join } from 'node:path';
-import { scramMechanism } from '../../../../engine/security/sasl/mechanisms.ts';
+import { scramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { type Secret, secretInFile } from '../secrets.ts';

@@ -1,22 +1,22 @@
 /** The settings of topics, brokers and groups. */
-import type { Client } from '../../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import {
   type ConfigResource,
   configSource,
   describeConfigs,
   resourceType,
   targetOf,
-} from '../../../../client/describe-configs.ts';
-import { throwIfError } from '../../../../client/errors.ts';
+} from '#client/describe-configs.ts';
+import { throwIfError } from '#client/errors.ts';
 import {
   isMirrorConfig,
   mirrorNameKey,
   mirrorStartKey,
   sourceEpochKey,
   sourceTopicIdKey,
-} from '../../../../engine/base/mirror.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import type { DescribeConfigsResourceResult as Setting } from '../../../../engine/protocol/generated/describe-configs-response.js';
+} from '#engine/base/mirror.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { DescribeConfigsResourceResult as Setting } from '#engine/protocol/generated/describe-configs-response.js';
 import { CommandError } from '../../../kit/command-error.ts';
 import { defaultName, type GivenSettings } from '../desired-state.ts';
 import {

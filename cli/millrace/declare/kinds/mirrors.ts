@@ -1,11 +1,11 @@
 /** Mirrors. Pausing and cutovers are operations, so files neither declare nor undo them. */
-import type { Client } from '../../../../client/client.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import type { ClientProperties, MirrorDefinition } from '../../../../engine/base/mirror.ts';
-import { withProvidedValues } from '../../../../engine/io/config-providers.ts';
-import { PropertiesError, parseProperties } from '../../../../engine/metadata/config/properties.ts';
-import { ConfigError } from '../../../../engine/metadata/config/types.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
+import { withProvidedValues } from '#engine/io/config-providers.ts';
+import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { namesText } from '../../../../operations/balance/explain.ts';
 import { definitionsIn, lacksMirroring, surveyBrokers } from '../../../../operations/mirror/brokers.ts';

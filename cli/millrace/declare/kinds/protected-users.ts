@@ -1,10 +1,10 @@
 /** Users without which the cluster or `apply` itself would be locked out. */
-import { describeAcls } from '../../../../client/acls.ts';
-import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import type { AclContent } from '../../../../engine/metadata/acls.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { aclOperation, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
+import { describeAcls } from '#client/acls.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import type { AclContent } from '#engine/metadata/acls.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclOperation, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import type { PlanContext } from '../steps.ts';
 
 export const protectedFlag = '--prune-protected';

@@ -1,4 +1,4 @@
-import { allQuotas, changeQuotas, type EntityLimits, type EntityNames } from '../../../../client/quotas.ts';
+import { allQuotas, changeQuotas, type EntityLimits, type EntityNames } from '#client/quotas.ts';
 import { type DesiredState, defaultName, entityName } from '../desired-state.ts';
 import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 

@@ -1,9 +1,9 @@
 /** Changes the replication factor of existing topics. */
-import { partitionName } from '../../../../client/call-leaders.ts';
-import type { Client } from '../../../../client/client.ts';
-import type { KnownPartition, KnownTopic } from '../../../../client/cluster.ts';
-import { alterReassignments, listReassignments } from '../../../../client/reassignments.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownPartition, KnownTopic } from '#client/cluster.ts';
+import { alterReassignments, listReassignments } from '#client/reassignments.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { readDisks } from '../../../../operations/balance/survey.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';

@@ -1,6 +1,6 @@
 /** Topics that brokers, the schema registry and Millrace's commands keep their state in. */
-import type { KnownTopic } from '../../../../client/cluster.ts';
-import { remoteMetadataTopic } from '../../../../engine/metadata/image/states.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import type { GivenSettings } from '../desired-state.ts';
 
 const compacted = ['_schemas', '__consumer_offsets', '__transaction_state'];

@@ -1,9 +1,9 @@
-import type { Client } from '../../../../client/client.ts';
-import type { KnownTopic } from '../../../../client/cluster.ts';
-import { throwIfError } from '../../../../client/errors.ts';
-import { mirrorNameKey } from '../../../../engine/base/mirror.ts';
-import { restoreKey } from '../../../../engine/base/restore.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { namesText } from '../../../../operations/balance/explain.ts';
 import { mirrorsOfTopics } from '../../../../operations/mirror/topics.ts';

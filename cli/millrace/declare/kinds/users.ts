@@ -1,7 +1,7 @@
 /** Users that authenticate with SCRAM. */
-import type { Client } from '../../../../client/client.ts';
-import { alterCredentials, describeCredentials } from '../../../../client/scram-credentials.ts';
-import { type ScramMechanism, scramIterations } from '../../../../engine/security/sasl/mechanisms.ts';
+import type { Client } from '#client/client.ts';
+import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
+import { type ScramMechanism, scramIterations } from '#engine/security/sasl/mechanisms.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { DeclaredUser, DesiredState } from '../desired-state.ts';
 import { byName, type PlanContext, type Sources, type Step } from '../steps.ts';

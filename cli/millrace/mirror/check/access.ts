@@ -1,9 +1,9 @@
 /** Groups, ACLs, users and quotas. */
 
-import { describeAcls } from '../../../../client/acls.ts';
-import { allQuotas } from '../../../../client/quotas.ts';
-import { describeCredentials } from '../../../../client/scram-credentials.ts';
-import { everyUser } from '../../../../engine/security/acl-codes.ts';
+import { describeAcls } from '#client/acls.ts';
+import { allQuotas } from '#client/quotas.ts';
+import { describeCredentials } from '#client/scram-credentials.ts';
+import { everyUser } from '#engine/security/acl-codes.ts';
 import { groupSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { sourceGaps } from '../../../../operations/mirror/source-gaps.ts';

@@ -1,9 +1,9 @@
 /** The versions of both clusters. */
 import { randomUUID } from 'node:crypto';
-import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
-import { isTrue } from '../../../../engine/metadata/config/types.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import type { ApiVersionsResponse } from '../../../../engine/protocol/generated/api-versions-response.js';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import { configValue } from '../../../../mirror/sync/described-topics.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { checkNewMirror, initialDefinition } from '../../../../operations/mirror/definitions.ts';

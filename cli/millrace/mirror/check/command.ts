@@ -1,9 +1,9 @@
 /** `millrace mirror check`: the dry run. It is a client of both clusters, and changes neither. */
 import type { Command } from 'commander';
-import { isError } from '../../../../client/call-leaders.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { mirrorLevel } from '../../../../engine/base/mirror.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { isError } from '#client/call-leaders.ts';
+import { KafkaError } from '#client/errors.ts';
+import { mirrorLevel } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { type Context, printable } from '../../context.ts';

@@ -1,7 +1,7 @@
 /** Types and helpers shared by the checks of `millrace mirror check`. */
-import type { Client } from '../../../../client/client.ts';
-import type { KnownTopic } from '../../../../client/cluster.ts';
-import type { ClientProperties } from '../../../../engine/base/mirror.ts';
+import type { Client } from '#client/client.ts';
+import type { KnownTopic } from '#client/cluster.ts';
+import type { ClientProperties } from '#engine/base/mirror.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
 import type { SourceCluster } from '../source.ts';
 

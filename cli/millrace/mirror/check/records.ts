@@ -1,10 +1,10 @@
 /** Checks that the source's records are readable, and estimates the disk space and time needed to mirror them. */
-import { partitionName } from '../../../../client/call-leaders.ts';
-import type { Client } from '../../../../client/client.ts';
-import type { TopicPartition } from '../../../../client/cluster.ts';
-import { throwIfError } from '../../../../client/errors.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { partitionName } from '#client/call-leaders.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { readDisks } from '../../../../operations/balance/survey.ts';
 import { countText } from '../../../../operations/count-text.ts';
 import { inChunks } from '../../../../operations/in-chunks.ts';

@@ -1,4 +1,4 @@
-import * as shape from '../../../../engine/base/json-shapes.ts';
+import * as shape from '#engine/base/json-shapes.ts';
 import { RegistryClient } from '../../../../mirror/sync/registry-client.ts';
 import { schemasTopic } from '../../../../mirror/sync/selection.ts';
 import { countText } from '../../../../operations/count-text.ts';

@@ -1,11 +1,11 @@
 /** The topics that match, and their configs. */
-import type { Client } from '../../../../client/client.ts';
-import { resourceType } from '../../../../client/describe-configs.ts';
-import { KafkaError } from '../../../../client/errors.ts';
-import { zeroUuid } from '../../../../engine/base/brands.ts';
-import { mirrorNameKey } from '../../../../engine/base/mirror.ts';
-import { isTrue } from '../../../../engine/metadata/config/types.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { KafkaError } from '#client/errors.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { mirrorNameKey } from '#engine/base/mirror.ts';
+import { isTrue } from '#engine/metadata/config/types.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import {
   configValue,
   describeEach,

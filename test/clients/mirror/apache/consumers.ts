@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { aclKey, createAcls, describeAcls } from '../../../../client/acls.ts';
-import { setShareGroupOffsets, shareGroupOffsets } from '../../../../client/share-groups.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
+import { aclKey, createAcls, describeAcls } from '#client/acls.ts';
+import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
+import { withRetries } from '#client/with-retries.ts';
 import { apacheKafkaClasspath, javaFlags } from '../../../support/apache/apache-kafka.ts';
 import { javaProgram } from '../../../support/apache/java-program.ts';
 import { kcatPath, runKcat } from '../../../support/clients/kcat.ts';

@@ -1,8 +1,8 @@
 /** A mirror of Apache Kafka while brokers are killed, records are lost and topics are recreated. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KafkaError } from '../../../../client/errors.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { KafkaError } from '#client/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { untilFailed } from '../../../support/clients/mirrored-logs.ts';
 import { eventually, until } from '../../../support/nodes/until.ts';
 import { type Migration, valuesIn } from './sources.ts';

@@ -1,7 +1,7 @@
 /** Tests mirroring of Apache Kafka's logs. */
 import assert from 'node:assert/strict';
-import { describeConfigs, resourceType } from '../../../../client/describe-configs.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { runKcat } from '../../../support/clients/kcat.ts';
 import { storedBatches } from '../../../support/clients/mirrored-logs.ts';
 import { RawProducer } from '../../../support/clients/raw-producer.ts';

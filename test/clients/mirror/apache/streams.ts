@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '../../../../client/client.ts';
+import type { Client } from '#client/client.ts';
 import { javaFlags } from '../../../support/apache/apache-kafka.ts';
 import { javaProgram } from '../../../support/apache/java-program.ts';
 import { requireJars } from '../../../support/apache/maven-jars.ts';

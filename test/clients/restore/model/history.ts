@@ -1,11 +1,11 @@
 /** A random cluster history, applied to both a real cluster and the model. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alterConfigs } from '../../../../client/alter-configs.ts';
-import { resourceType } from '../../../../client/describe-configs.ts';
-import { deleteGroup, setGroupOffsets } from '../../../../client/groups.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { alterConfigs } from '#client/alter-configs.ts';
+import { resourceType } from '#client/describe-configs.ts';
+import { deleteGroup, setGroupOffsets } from '#client/groups.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { offsetOf } from '../scene.ts';
 import { type Log, Model, type ModelTopic, replayed } from './model.ts';

@@ -1,13 +1,13 @@
 /** Producers that send only explicit requests, so that the model knows every offset. */
 import assert from 'node:assert/strict';
-import type { Client } from '../../../../client/client.ts';
-import type { TopicPartition } from '../../../../client/cluster.ts';
-import { throwIfError } from '../../../../client/errors.ts';
-import { withRetries } from '../../../../client/with-retries.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { throwIfError } from '#client/errors.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { type Identity, RawProducer } from '../../../support/clients/raw-producer.ts';
 import { eventually, until } from '../../../support/nodes/until.ts';
 import type { Log, ModelRecord } from './model.ts';

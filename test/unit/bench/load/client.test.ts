@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { produceFrames } from '../../../../bench/load/frames.ts';
-import { type Round, runClient } from '../../../../bench/load/run-client.ts';
-import { startSink } from '../../../../bench/sink/sink.ts';
-import type { Target } from '../../../../bench/target.ts';
+import { produceFrames } from '#bench/load/frames.ts';
+import { type Round, runClient } from '#bench/load/run-client.ts';
+import { startSink } from '#bench/sink/sink.ts';
+import type { Target } from '#bench/target.ts';
 import { findProgram } from '../../../support/nodes/find-program.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
 

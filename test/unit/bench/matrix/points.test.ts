@@ -1,14 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  allPoints,
-  axes,
-  axisNames,
-  loadOf,
-  parsePoint,
-  pointName,
-  shortPoints,
-} from '../../../../bench/matrix/points.ts';
+import { allPoints, axes, axisNames, loadOf, parsePoint, pointName, shortPoints } from '#bench/matrix/points.ts';
 
 test('a point round-trips through its name', () => {
   const points = [...allPoints(), ...shortPoints()];

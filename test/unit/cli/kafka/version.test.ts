@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
-import type { Command } from '../../../../cli/kit/command.ts';
+import type { Command } from '#cli/kit/command.ts';
 import { runOurs } from '../../../support/apache/same-command.ts';
 
 const cli = join(import.meta.dirname, '../../../../cli/kafka');

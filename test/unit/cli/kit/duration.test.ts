@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { durationMs } from '../../../../cli/kit/duration.ts';
+import { durationMs } from '#cli/kit/duration.ts';
 
 test('ISO 8601 durations are parsed as in Java', () => {
   const durations: Readonly<Record<string, number>> = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Latencies } from '../../../../cli/kit/latencies.ts';
+import { Latencies } from '#cli/kit/latencies.ts';
 
 test('percentiles match the sorted latencies, even above 1,000 ms', () => {
   const times = Array.from({ length: 1000 }, (_, index) => (index * 7919) % 5000);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LineSplitter } from '../../../../cli/kit/line-splitter.ts';
+import { LineSplitter } from '#cli/kit/line-splitter.ts';
 
 function split(chunks: readonly Buffer[]): string[] {
   const splitter = new LineSplitter();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Option, OptionError, optionsHelp, parseOptions } from '../../../../cli/kit/option-parser.ts';
+import { type Option, OptionError, optionsHelp, parseOptions } from '#cli/kit/option-parser.ts';
 
 const options: readonly Option[] = [
   { name: 'bootstrap-server', value: 'host:port', help: 'Servers to connect to.' },

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
 import type { Command } from 'commander';
+import { Context } from '#cli/millrace/context.ts';
+import { makeProgram } from '#cli/millrace/main.ts';
 import { deprecatedMetricNames } from '#engine/metrics/catalog.ts';
-import { Context } from '../../../../cli/millrace/context.ts';
-import { makeProgram } from '../../../../cli/millrace/main.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 
 /** Parses a command line, and returns the command that it selects without running it. */

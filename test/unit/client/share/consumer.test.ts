@@ -1,14 +1,14 @@
 /** A share consumer against scripted brokers, with leader changes, lost sessions, gaps and corruption. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { connect } from '#client/client.ts';
+import type { ShareConsumerSettings } from '#client/share/consumer.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ShareFetchRequest } from '#engine/protocol/generated/share-fetch-request.js';
 import type { ShareGroupHeartbeatRequest } from '#engine/protocol/generated/share-group-heartbeat-request.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { connect } from '../../../../client/client.ts';
-import type { ShareConsumerSettings } from '../../../../client/share/consumer.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { ScriptedBroker, type ScriptedRequest } from '../../../support/clients/scripted-broker.ts';
 import { until, waitTimeoutMs } from '../../../support/nodes/until.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type DeliveredRecord, HeldRecord } from '../../../../client/share/held-record.ts';
-import { RunningRecords } from '../../../../client/share/running-records.ts';
+import { type DeliveredRecord, HeldRecord } from '#client/share/held-record.ts';
+import { RunningRecords } from '#client/share/running-records.ts';
 
 const lockMs = 3_600_000;
 const ignore = (): void => {};

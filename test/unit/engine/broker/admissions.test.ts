@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionLimits as limits } from '../../../../engine/base/coordinator-limits.ts';
-import { Admissions } from '../../../../engine/broker/admissions.ts';
+import { transactionLimits as limits } from '#engine/base/coordinator-limits.ts';
+import { Admissions } from '#engine/broker/admissions.ts';
 
 const participant = { transactionalId: 'orders', producerId: 7n, epoch: 3, adds: true };
 const [first, second] = [1, 2].map((row) => ({ row, topicGeneration: 0 }));

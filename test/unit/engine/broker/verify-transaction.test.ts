@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toClientErrorCode } from '../../../../engine/broker/verify-transaction.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { toClientErrorCode } from '#engine/broker/verify-transaction.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 
 test('a producer retries while the coordinator does not know a new topic yet', () => {
   const participant = { transactionalId: 't', producerId: 1n, epoch: 0, adds: true };

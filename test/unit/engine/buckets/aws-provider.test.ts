@@ -5,8 +5,8 @@ import { hash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { openAddress } from '../../../../engine/buckets/open-address.ts';
-import { fromAwsProvider } from '../../../../engine/buckets/s3/aws-provider.ts';
+import { openAddress } from '#engine/buckets/open-address.ts';
+import { fromAwsProvider } from '#engine/buckets/s3/aws-provider.ts';
 import { MockAws } from '../../../support/nodes/mock-aws.ts';
 import { until } from '../../../support/nodes/until.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { type ByteRange, readAll } from '../../../../engine/base/object-store.ts';
-import { EncryptedStore, encryptionHeaderBytes } from '../../../../engine/buckets/encrypted-store.ts';
+import { type ByteRange, readAll } from '#engine/base/object-store.ts';
+import { EncryptedStore, encryptionHeaderBytes } from '#engine/buckets/encrypted-store.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
 

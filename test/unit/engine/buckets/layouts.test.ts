@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
-import type { SegmentStore } from '../../../../engine/base/segment-store.ts';
-import { AivenLayout } from '../../../../engine/buckets/aiven/aiven-layout.ts';
-import { decodeChunkSizes, encodeChunkSizes } from '../../../../engine/buckets/aiven/chunk-sizes.ts';
-import { KeyRing } from '../../../../engine/buckets/aiven/key-ring.ts';
-import { borrowedMetadata, decodeCustomMetadata } from '../../../../engine/buckets/custom-metadata.ts';
-import { LocalLayout } from '../../../../engine/buckets/local-layout.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
+import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
+import { decodeChunkSizes, encodeChunkSizes } from '#engine/buckets/aiven/chunk-sizes.ts';
+import { KeyRing } from '#engine/buckets/aiven/key-ring.ts';
+import { borrowedMetadata, decodeCustomMetadata } from '#engine/buckets/custom-metadata.ts';
+import { LocalLayout } from '#engine/buckets/local-layout.ts';
 import { bytesOf, idOf, sampleSegment } from '../../../support/samples/tiered-segments.ts';
 import { MemoryBucket } from '../../../support/worlds/memory-bucket.ts';
 import { inPieces, keysIn } from '../../../support/worlds/store-contract.ts';

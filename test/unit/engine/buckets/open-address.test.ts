@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withKmsKey, withOverrides } from '../../../../engine/buckets/open-address.ts';
+import { withKmsKey, withOverrides } from '#engine/buckets/open-address.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 
 const tier = {

@@ -1,7 +1,7 @@
 /** Limits on a client's share of its shard's time and memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Shard } from '../../../../engine/shard/shard.ts';
+import type { Shard } from '#engine/shard/shard.ts';
 import { requestFrame } from '../../../support/clients/test-connection.ts';
 import { ChannelCluster } from '../../../support/worlds/channel-cluster.ts';
 import { FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { createTopics } from '../../../../engine/controller/apis/19-create-topics.ts';
-import { alterConfigs } from '../../../../engine/controller/apis/33-alter-configs.ts';
-import { incrementalAlterConfigs } from '../../../../engine/controller/apis/44-incremental-alter-configs.ts';
-import type { Decision } from '../../../../engine/controller/decision.ts';
-import type { IncrementalAlterConfigsRequest } from '../../../../engine/protocol/generated/incremental-alter-configs-request.js';
+import { createTopics } from '#engine/controller/apis/19-create-topics.ts';
+import { alterConfigs } from '#engine/controller/apis/33-alter-configs.ts';
+import { incrementalAlterConfigs } from '#engine/controller/apis/44-incremental-alter-configs.ts';
+import type { Decision } from '#engine/controller/decision.ts';
+import type { IncrementalAlterConfigsRequest } from '#engine/protocol/generated/incremental-alter-configs-request.js';
 import { brokerRecord, DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 
 const topic = 2;

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
-import { loadCall } from '../../../../engine/controller/api-calls.ts';
-import { rulesOfDefinitions } from '../../../../engine/controller/config-definitions.ts';
-import { Controller } from '../../../../engine/controller/controller.ts';
-import { digests } from '../../../../engine/io/digests.ts';
-import { parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
-import { MetadataImage } from '../../../../engine/metadata/image/metadata-image.ts';
-import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
-import { apiKey, apiRow } from '../../../../engine/protocol/api-table.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
-import { ownIdentity } from '../../../../engine/security/identity.ts';
+import { loadCall } from '#engine/controller/api-calls.ts';
+import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
+import { Controller } from '#engine/controller/controller.ts';
+import { digests } from '#engine/io/digests.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { recordKey } from '#engine/metadata/metadata-record.ts';
+import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { ownIdentity } from '#engine/security/identity.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import {
   bootstrapLevels,

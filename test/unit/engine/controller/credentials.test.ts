@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createDelegationToken } from '../../../../engine/controller/apis/38-create-delegation-token.ts';
-import { renewDelegationToken } from '../../../../engine/controller/apis/39-renew-delegation-token.ts';
-import { expireDelegationToken } from '../../../../engine/controller/apis/40-expire-delegation-token.ts';
-import { alterClientQuotas } from '../../../../engine/controller/apis/49-alter-client-quotas.ts';
-import { alterUserScramCredentials } from '../../../../engine/controller/apis/51-alter-user-scram-credentials.ts';
-import type { Decision, DecisionContext } from '../../../../engine/controller/decision.ts';
-import { expiredTokens } from '../../../../engine/controller/delegation-tokens.ts';
-import { digests } from '../../../../engine/io/digests.ts';
-import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { TokenIndex } from '../../../../engine/security/sasl/tokens.ts';
+import { createDelegationToken } from '#engine/controller/apis/38-create-delegation-token.ts';
+import { renewDelegationToken } from '#engine/controller/apis/39-renew-delegation-token.ts';
+import { expireDelegationToken } from '#engine/controller/apis/40-expire-delegation-token.ts';
+import { alterClientQuotas } from '#engine/controller/apis/49-alter-client-quotas.ts';
+import { alterUserScramCredentials } from '#engine/controller/apis/51-alter-user-scram-credentials.ts';
+import type { Decision, DecisionContext } from '#engine/controller/decision.ts';
+import { expiredTokens } from '#engine/controller/delegation-tokens.ts';
+import { digests } from '#engine/io/digests.ts';
+import { recordKey } from '#engine/metadata/metadata-record.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { TokenIndex } from '#engine/security/sasl/tokens.ts';
 import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 
 const bytes = new Uint8Array(32);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { zeroUuid } from '../../../../engine/base/brands.ts';
-import { createTopics } from '../../../../engine/controller/apis/19-create-topics.ts';
-import { deleteTopics } from '../../../../engine/controller/apis/20-delete-topics.ts';
-import { createPartitions } from '../../../../engine/controller/apis/37-create-partitions.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { createTopics } from '#engine/controller/apis/19-create-topics.ts';
+import { deleteTopics } from '#engine/controller/apis/20-delete-topics.ts';
+import { createPartitions } from '#engine/controller/apis/37-create-partitions.ts';
 import { DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 
 function fixtureWith(names: readonly string[]): DecisionFixture {

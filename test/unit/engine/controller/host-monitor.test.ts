@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ProbeConnection, ProbeConnectionEvents } from '../../../../engine/base/host-line.ts';
-import { handshakeLimits } from '../../../../engine/base/io-limits.ts';
-import { HostMonitor } from '../../../../engine/controller/host-monitor.ts';
-import type { BrokerState, ControllerState } from '../../../../engine/metadata/image/states.ts';
-import { silentHostsFeature } from '../../../../engine/protocol/silent-hosts.ts';
+import type { ProbeConnection, ProbeConnectionEvents } from '#engine/base/host-line.ts';
+import { handshakeLimits } from '#engine/base/io-limits.ts';
+import { HostMonitor } from '#engine/controller/host-monitor.ts';
+import type { BrokerState, ControllerState } from '#engine/metadata/image/states.ts';
+import { silentHostsFeature } from '#engine/protocol/silent-hosts.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 

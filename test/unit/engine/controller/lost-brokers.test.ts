@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { maxMonitoredHosts, type SilentHost } from '../../../../engine/protocol/silent-hosts.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { maxMonitoredHosts, type SilentHost } from '#engine/protocol/silent-hosts.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
 /** The host of broker 2 has been unreachable from the controller for longer than the timeout. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
-import { registerBroker } from '../../../../engine/controller/apis/62-broker-registration.ts';
-import { brokerHeartbeat } from '../../../../engine/controller/apis/63-broker-heartbeat.ts';
-import { controllerLimits } from '../../../../engine/controller/limits.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { randomUuid } from '../../../../engine/protocol/uuid.ts';
+import { registerBroker } from '#engine/controller/apis/62-broker-registration.ts';
+import { brokerHeartbeat } from '#engine/controller/apis/63-broker-heartbeat.ts';
+import { controllerLimits } from '#engine/controller/limits.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { DecisionFixture, settings, supportedFeatures } from '../../../support/worlds/controller-fixture.ts';
 import { dumpWritten } from '../../../support/worlds/dump-image.ts';

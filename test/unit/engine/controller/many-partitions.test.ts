@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
-import { controllerLimits } from '../../../../engine/controller/limits.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { controllerLimits } from '#engine/controller/limits.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
 const topics = ['a', 'b', 'c', 'd', 'e', 'f'];

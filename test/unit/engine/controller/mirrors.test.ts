@@ -7,12 +7,12 @@ import {
   mirrorNameKey,
   sourceEpochKey,
   sourceTopicIdKey,
-} from '../../../../engine/base/mirror.ts';
-import { createTopics } from '../../../../engine/controller/apis/19-create-topics.ts';
-import { createPartitions } from '../../../../engine/controller/apis/37-create-partitions.ts';
-import { incrementalAlterConfigs } from '../../../../engine/controller/apis/44-incremental-alter-configs.ts';
-import { configOperation, configResourceType } from '../../../../engine/metadata/config/codes.ts';
-import * as createTopicsCodec from '../../../../engine/protocol/generated/create-topics-request.js';
+} from '#engine/base/mirror.ts';
+import { createTopics } from '#engine/controller/apis/19-create-topics.ts';
+import { createPartitions } from '#engine/controller/apis/37-create-partitions.ts';
+import { incrementalAlterConfigs } from '#engine/controller/apis/44-incremental-alter-configs.ts';
+import { configOperation, configResourceType } from '#engine/metadata/config/codes.ts';
+import * as createTopicsCodec from '#engine/protocol/generated/create-topics-request.js';
 import { overTheWire } from '../../../golden/generated-codec.ts';
 import { assignedTopic, DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { placeReplicas } from '../../../../engine/controller/placement.ts';
+import { placeReplicas } from '#engine/controller/placement.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { brokerRecord, DecisionFixture } from '../../../support/worlds/controller-fixture.ts';

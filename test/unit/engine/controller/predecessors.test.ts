@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { FakeBrokers } from '../../../support/worlds/fake-brokers.ts';
 
 test('accepts a new incarnation of a broker that died with all controllers, without waiting for session expiry', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MetadataImage } from '../../../../engine/metadata/image/metadata-image.ts';
-import type { PartitionState } from '../../../../engine/metadata/image/partition-state.ts';
-import { recordKey } from '../../../../engine/metadata/metadata-record.ts';
+import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
+import { recordKey } from '#engine/metadata/metadata-record.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { dumpCommitted } from '../../../support/worlds/dump-image.ts';
 import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';

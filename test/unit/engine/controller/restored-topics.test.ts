@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { restoreKey } from '../../../../engine/base/restore.ts';
-import { createTopics } from '../../../../engine/controller/apis/19-create-topics.ts';
-import { alterUserScramCredentials } from '../../../../engine/controller/apis/51-alter-user-scram-credentials.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import * as alterCredentialsCodec from '../../../../engine/protocol/generated/alter-user-scram-credentials-request.js';
-import type { RestoredTopic } from '../../../../engine/protocol/generated/create-topics-request.js';
-import * as createTopicsCodec from '../../../../engine/protocol/generated/create-topics-request.js';
+import { restoreKey } from '#engine/base/restore.ts';
+import { createTopics } from '#engine/controller/apis/19-create-topics.ts';
+import { alterUserScramCredentials } from '#engine/controller/apis/51-alter-user-scram-credentials.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import * as alterCredentialsCodec from '#engine/protocol/generated/alter-user-scram-credentials-request.js';
+import type { RestoredTopic } from '#engine/protocol/generated/create-topics-request.js';
+import * as createTopicsCodec from '#engine/protocol/generated/create-topics-request.js';
 import { overTheWire } from '../../../golden/generated-codec.ts';
 import { assignedTopic, brokerRecord, DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { distrustMs, Witnesses } from '../../../../engine/controller/witnesses.ts';
-import type { BrokerState } from '../../../../engine/metadata/image/states.ts';
+import { distrustMs, Witnesses } from '#engine/controller/witnesses.ts';
+import type { BrokerState } from '#engine/metadata/image/states.ts';
 
 const silenceMs = 1600;
 const host = (id: number) => ({ id, epoch: 10 * id });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClockDifference } from '../../../../engine/coordinator/clock-difference.ts';
+import { ClockDifference } from '#engine/coordinator/clock-difference.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { test } from 'node:test';
-import type { MovedConnection } from '../../../../engine/connections/moved-connection.ts';
-import { ConnectionRelay } from '../../../../engine/coordinator/connection-relay.ts';
-import { ConnectionCounts } from '../../../../engine/net/connection-counts.ts';
+import type { MovedConnection } from '#engine/connections/moved-connection.ts';
+import { ConnectionRelay } from '#engine/coordinator/connection-relay.ts';
+import { ConnectionCounts } from '#engine/net/connection-counts.ts';
 
 const address = '10.0.0.1';
 /** An offer from a shard that has exited. All other offers here are file descriptors. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { interBrokerEndpoint } from '../../../../engine/coordinator/inter-broker-endpoint.ts';
-import { builtInProperties, parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
+import { interBrokerEndpoint } from '#engine/coordinator/inter-broker-endpoint.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 
 const endpoint = (name: string, host: string) => ({ name, host, port: 9092, securityProtocol: 0 });
 const internal = endpoint('INTERNAL', 'broker1');

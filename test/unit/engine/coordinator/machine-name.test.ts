@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
-import {
-  isThisMachine,
-  withAdvertisedHosts,
-  withResolvedOverrides,
-} from '../../../../engine/coordinator/machine-name.ts';
-import { builtInProperties, parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
+import { isThisMachine, withAdvertisedHosts, withResolvedOverrides } from '#engine/coordinator/machine-name.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 
 function withListeners(listeners: string): ReturnType<typeof parseBrokerConfig> {
   const properties = new Map([...builtInProperties(), ['listeners', listeners]]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { QuorumMonitor } from '../../../../engine/coordinator/quorum-monitor.ts';
+import { QuorumMonitor } from '#engine/coordinator/quorum-monitor.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maintenanceLimits } from '../../../../engine/base/partition-limits.ts';
-import { StaleCheckpoints } from '../../../../engine/coordinator/stale-checkpoints.ts';
+import { maintenanceLimits } from '#engine/base/partition-limits.ts';
+import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
 
 const none = new Map<string, never>();
 const creationDelta = (name: string) => ({

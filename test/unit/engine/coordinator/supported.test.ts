@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unauthenticatedListeners, unsupported } from '../../../../engine/coordinator/supported.ts';
-import { builtInProperties, parseBrokerConfig } from '../../../../engine/metadata/config/broker-config.ts';
+import { unauthenticatedListeners, unsupported } from '#engine/coordinator/supported.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 
 function withProperties(changes: Readonly<Record<string, string>>): ReturnType<typeof parseBrokerConfig> {
   return parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(changes)]));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { availableMemory } from '../../../../engine/io/available-memory.ts';
+import { availableMemory } from '#engine/io/available-memory.ts';
 
 const mib = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { systemClock } from '../../../../engine/io/clock.ts';
+import { systemClock } from '#engine/io/clock.ts';
 
 /** Returns the firing order and how long scheduling took, since each delay is relative to its own call. */
 async function fireAll(): Promise<{ readonly fired: readonly string[]; readonly tookMs: number }> {

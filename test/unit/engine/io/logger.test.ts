@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { createLogger } from '../../../../engine/io/logger.ts';
+import { createLogger } from '#engine/io/logger.ts';
 import { findProgram } from '../../../support/nodes/find-program.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';

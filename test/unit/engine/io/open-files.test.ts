@@ -6,7 +6,7 @@ import {
   openFileLimit,
   parseOpenFileLimit,
   threadPoolSize,
-} from '../../../../engine/io/open-files.ts';
+} from '#engine/io/open-files.ts';
 
 it('reads the limit of open files', () => {
   const limits = 'Limit                     Soft Limit           Hard Limit           Units\n';

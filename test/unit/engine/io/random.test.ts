@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { SystemRandom } from '../../../../engine/io/random.ts';
+import { SystemRandom } from '#engine/io/random.ts';
 
 it('draws uniformly from the whole range below the bound', () => {
   const random = new SystemRandom();

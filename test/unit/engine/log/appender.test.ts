@@ -1,9 +1,9 @@
 /** Every append's callback is called, whatever happens to the log meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { promised } from '../../../../engine/base/promised.ts';
-import type { Finished } from '../../../../engine/log/log-error.ts';
-import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
+import { promised } from '#engine/base/promised.ts';
+import type { Finished } from '#engine/log/log-error.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import type { DiskOperation } from '../../../support/worlds/simulated-disk.ts';

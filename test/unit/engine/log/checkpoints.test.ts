@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { textHash } from '../../../../engine/base/text-hash.ts';
+import { textHash } from '#engine/base/text-hash.ts';
 import {
   type CheckpointedOffset,
   formatCleanShutdown,
   OffsetCheckpoint,
   parseCleanShutdown,
   parseOffsetCheckpoint,
-} from '../../../../engine/log/checkpoints.ts';
+} from '#engine/log/checkpoints.ts';
 import {
   deletedDirectoryName,
   offsetFileName,
   parseDirectoryName,
   parseOffsetFileName,
-} from '../../../../engine/log/file-names.ts';
-import { formatPartitionMetadata, parsePartitionMetadata } from '../../../../engine/log/partition-metadata.ts';
-import { encodeText, parseInteger } from '../../../../engine/log/text-lines.ts';
+} from '#engine/log/file-names.ts';
+import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
+import { encodeText, parseInteger } from '#engine/log/text-lines.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logLimits } from '../../../../engine/base/limits.ts';
-import { completed } from '../../../../engine/base/promised.ts';
-import { defaultLogConfig } from '../../../../engine/log/config.ts';
-import { offsetFileName } from '../../../../engine/log/file-names.ts';
-import { decodeProducerSnapshot } from '../../../../engine/log/producer-snapshot.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { logLimits } from '#engine/base/limits.ts';
+import { completed } from '#engine/base/promised.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import { offsetFileName } from '#engine/log/file-names.ts';
+import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { checksum } from '#native/checksum.ts';
 import { checkPartitionFiles } from '../../../support/nodes/check-partition-files.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { RecordingDisk } from '../../../support/worlds/recording-disk.ts';

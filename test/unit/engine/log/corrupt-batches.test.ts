@@ -7,7 +7,7 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { BatchStreamCheck } from '#engine/protocol/records/batch-stream-check.ts';
 import { validationError } from '#engine/replica/copied-batches.ts';
 import { emptyBatchFor } from '#engine/replica/repair/made-batches.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';

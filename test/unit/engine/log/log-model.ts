@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { promised } from '../../../../engine/base/promised.ts';
-import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
-import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
+import { promised } from '#engine/base/promised.ts';
+import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
 import {
   batchBaseOffset,
   batchLastOffset,
   batchMaxTimestamp,
   batchPartitionLeaderEpoch,
   batchSizeBytes,
-} from '../../../../engine/protocol/records/batch-view.ts';
-import { RecordCursor } from '../../../../engine/protocol/records/record-cursor.ts';
+} from '#engine/protocol/records/batch-view.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { readFrom } from '../../../support/worlds/log-fixture.ts';
 

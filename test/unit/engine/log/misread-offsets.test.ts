@@ -5,7 +5,7 @@ import { completed, promised } from '#engine/base/promised.ts';
 import type { LogFailure } from '#engine/log/log-error.ts';
 import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { BitRotDisk } from '../../../support/worlds/bit-rot-disk.ts';
 import { cleanTestLog, jobsOver } from '../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../support/worlds/compaction-model.ts';

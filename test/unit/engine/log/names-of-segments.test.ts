@@ -1,9 +1,9 @@
 /** A flush may run while the writes that seal a segment, and begin the next, are in flight. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed, promised } from '../../../../engine/base/promised.ts';
-import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
-import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import {
   appendTo,
   logFixture,

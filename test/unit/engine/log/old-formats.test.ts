@@ -1,11 +1,11 @@
 /** Logs with magic 0 and 1 batches can be opened, read unchanged, searched, truncated and compacted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed, promised } from '../../../../engine/base/promised.ts';
-import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
-import { batchCodec, batchMagic } from '../../../../engine/protocol/records/batch-view.ts';
-import { storedLastOffset } from '../../../../engine/protocol/records/old-batches.ts';
-import { compression } from '../../../../native-bindings/compression.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import { batchCodec, batchMagic } from '#engine/protocol/records/batch-view.ts';
+import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
+import { compression } from '#native/compression.ts';
 import { oldRecordAt, oldRecords } from '../../../support/samples/old-batches.ts';
 import { cleanTestLog, jobsOver } from '../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../support/worlds/compaction-model.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DiskFile, Done } from '../../../../engine/base/disk.ts';
-import { completed } from '../../../../engine/base/promised.ts';
+import type { DiskFile, Done } from '#engine/base/disk.ts';
+import { completed } from '#engine/base/promised.ts';
 import { ForwardingDisk } from '../../../support/worlds/forwarding-disk.ts';
 import { appendTo, logFixture, openTestLog, type TestLogOptions } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';

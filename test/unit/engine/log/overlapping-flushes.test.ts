@@ -1,11 +1,11 @@
 /** Power failures while writes and flushes of a log are in flight together, in any order that a disk may choose. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { promised } from '../../../../engine/base/promised.ts';
-import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
-import { ProducerState } from '../../../../engine/log/producer-state.ts';
-import type { AbortedTransaction } from '../../../../engine/log/transaction-index.ts';
-import { batchLastOffset } from '../../../../engine/protocol/records/batch-view.ts';
+import { promised } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { ProducerState } from '#engine/log/producer-state.ts';
+import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
+import { batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { logFixture, openTestLog, readFrom, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';

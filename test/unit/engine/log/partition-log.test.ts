@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../../../engine/base/promised.ts';
-import { batchBaseOffset, batchSizeBytes } from '../../../../engine/protocol/records/batch-view.ts';
+import { completed } from '#engine/base/promised.ts';
+import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { partitionFilesOf } from '../../../crash/states/files-of-state.ts';
 import { checkPartitionFiles } from '../../../support/nodes/check-partition-files.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../../engine/log/producer-snapshot.ts';
-import { ProducerState, type ProducerVerdict } from '../../../../engine/log/producer-state.ts';
-import type { BatchOptions } from '../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { ProducerState, type ProducerVerdict } from '#engine/log/producer-state.ts';
+import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { type TestBatch, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 
 const lastSequenceOfAll = 0x7fffffff;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logLimits } from '../../../../engine/base/limits.ts';
-import { completed } from '../../../../engine/base/promised.ts';
-import { LoadedIndexes } from '../../../../engine/log/loaded-indexes.ts';
-import { encodeText } from '../../../../engine/log/text-lines.ts';
-import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
-import { splitBatches } from '../../../../engine/protocol/records/split-batches.ts';
+import { logLimits } from '#engine/base/limits.ts';
+import { completed } from '#engine/base/promised.ts';
+import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
+import { encodeText } from '#engine/log/text-lines.ts';
+import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { oldBatch } from '../../../support/samples/old-batches.ts';
 import {
   appendTo,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { logLimits } from '../../../../engine/base/limits.ts';
+import { logLimits } from '#engine/base/limits.ts';
 import { logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

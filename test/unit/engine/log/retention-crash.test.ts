@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed, promised } from '../../../../engine/base/promised.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog } from '../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../support/worlds/recording-disk.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type CompressionCodec, CompressionError, compressionCodec } from '../../../../engine/base/codec.ts';
-import { DirectoryHealth } from '../../../../engine/base/directory-health.ts';
-import { completed, promised } from '../../../../engine/base/promised.ts';
-import { defaultLogConfig } from '../../../../engine/log/config.ts';
-import type { OffsetAndTimestamp } from '../../../../engine/log/offset-lookup.ts';
-import type { PartitionLog } from '../../../../engine/log/partition-log.ts';
-import { batchAttributesOf, sealBatch, setBatchAttributes } from '../../../../engine/protocol/records/batch-view.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { DirectoryHealth } from '#engine/base/directory-health.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchAttributesOf, sealBatch, setBatchAttributes } from '#engine/protocol/records/batch-view.ts';
+import { checksum } from '#native/checksum.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

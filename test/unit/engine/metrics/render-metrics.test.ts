@@ -7,9 +7,9 @@ import { type ExpositionFormat, renderFamilies } from '#engine/metrics/expositio
 import type { GroupLag } from '#engine/metrics/lag.ts';
 import type { MetricsSource } from '#engine/metrics/metrics-source.ts';
 import { renderMetrics } from '#engine/metrics/render-metrics.ts';
+import { noShareCounts, ShareTotals } from '#engine/metrics/share-activity.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { TierCounts } from '#engine/remote/counts.ts';
-import { noShareCounts, ShareTotals } from '../../../../engine/metrics/share-activity.ts';
 import { Scrape } from '../../../support/nodes/read-metrics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { type MetricsFixture, metricsSource } from '../../../support/worlds/metrics-source.ts';

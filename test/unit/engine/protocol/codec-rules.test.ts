@@ -3,18 +3,18 @@ import { test } from 'node:test';
 import {
   decodeConsumerGroupMemberMetadataValue,
   encodeConsumerGroupMemberMetadataValue,
-} from '../../../../engine/protocol/generated/consumer-group-member-metadata-value.js';
-import { decodeFetchRequest, encodeFetchRequest } from '../../../../engine/protocol/generated/fetch-request.js';
-import { encodeMetadataRequest } from '../../../../engine/protocol/generated/metadata-request.js';
-import { encodePartitionRecord } from '../../../../engine/protocol/generated/partition-record.js';
-import { decodeRequestHeader, encodeRequestHeader } from '../../../../engine/protocol/generated/request-header.js';
+} from '#engine/protocol/generated/consumer-group-member-metadata-value.js';
+import { decodeFetchRequest, encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
+import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
+import { encodePartitionRecord } from '#engine/protocol/generated/partition-record.js';
+import { decodeRequestHeader, encodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import {
   decodeTransactionLogValue,
   encodeTransactionLogValue,
-} from '../../../../engine/protocol/generated/transaction-log-value.js';
-import type { ProtocolErrorReason } from '../../../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
+} from '#engine/protocol/generated/transaction-log-value.js';
+import type { ProtocolErrorReason } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 
 function hexOf(write: (writer: Writer) => void): string {
   const writer = new Writer();

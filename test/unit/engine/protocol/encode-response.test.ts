@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeResponse } from '../../../../engine/protocol/encode-response.ts';
-import * as createTopicsResponse from '../../../../engine/protocol/generated/create-topics-response.js';
-import { ProtocolError } from '../../../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
+import { encodeResponse } from '#engine/protocol/encode-response.ts';
+import * as createTopicsResponse from '#engine/protocol/generated/create-topics-response.js';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 
 const codec = {
   decode: createTopicsResponse.decodeCreateTopicsResponse,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rpcLimits } from '#engine/base/limits.ts';
-import { FrameAssembler } from '../../../../engine/protocol/frame-assembler.ts';
+import { FrameAssembler } from '#engine/protocol/frame-assembler.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const minBytes = 100;

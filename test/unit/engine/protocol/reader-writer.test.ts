@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { messageLimits } from '../../../../engine/base/limits.ts';
-import { ProtocolError, type ProtocolErrorReason } from '../../../../engine/protocol/protocol-error.ts';
-import { Reader, readInt8, readInt32 } from '../../../../engine/protocol/reader.ts';
-import { splicedFromBytes, Writer, writeInt32 } from '../../../../engine/protocol/writer.ts';
+import { messageLimits } from '#engine/base/limits.ts';
+import { ProtocolError, type ProtocolErrorReason } from '#engine/protocol/protocol-error.ts';
+import { Reader, readInt8, readInt32 } from '#engine/protocol/reader.ts';
+import { splicedFromBytes, Writer, writeInt32 } from '#engine/protocol/writer.ts';
 
 function assertFails(reason: ProtocolErrorReason, run: () => unknown): void {
   assert.throws(run, (error) => error instanceof ProtocolError && error.reason === reason, reason);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { apiKey, apiRow, apiTable } from '../../../../engine/protocol/api-table.ts';
-import { errorCode, errorMessage, errorName, isRetriable } from '../../../../engine/protocol/errors.ts';
+import { apiKey, apiRow, apiTable } from '#engine/protocol/api-table.ts';
+import { errorCode, errorMessage, errorName, isRetriable } from '#engine/protocol/errors.ts';
 import {
   defaultFeatureLevel,
   featureRow,
@@ -11,23 +11,17 @@ import {
   metadataVersionName,
   metadataVersions,
   minMetadataVersion,
-} from '../../../../engine/protocol/features.ts';
-import { ProtocolError } from '../../../../engine/protocol/protocol-error.ts';
-import { Reader } from '../../../../engine/protocol/reader.ts';
+} from '#engine/protocol/features.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { Reader } from '#engine/protocol/reader.ts';
 import {
   readCoordinatorPrefix,
   readMetadataFrame,
   writeCoordinatorPrefix,
   writeMetadataFrame,
-} from '../../../../engine/protocol/record-frame.ts';
-import {
-  unsignedVarintBytes,
-  unzigzag32,
-  varintBytes,
-  varlongBytes,
-  zigzag32,
-} from '../../../../engine/protocol/varint.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
+} from '#engine/protocol/record-frame.ts';
+import { unsignedVarintBytes, unzigzag32, varintBytes, varlongBytes, zigzag32 } from '#engine/protocol/varint.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 
 test('the API table matches what a 4.4.0 broker advertises', () => {
   assert.equal(apiTable.length, 91);

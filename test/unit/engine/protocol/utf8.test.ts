@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeInterned, decodeUtf8, encodeUtf8, utf8Bytes } from '../../../../engine/protocol/utf8.ts';
+import { decodeInterned, decodeUtf8, encodeUtf8, utf8Bytes } from '#engine/protocol/utf8.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
 const encode = (text: string): Uint8Array => {

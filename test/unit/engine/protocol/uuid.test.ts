@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProtocolError } from '../../../../engine/protocol/protocol-error.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import {
   directoryId,
   isReservedDirectoryId,
@@ -9,7 +9,7 @@ import {
   randomUuid,
   uuidFromBytes,
   uuidToBytes,
-} from '../../../../engine/protocol/uuid.ts';
+} from '#engine/protocol/uuid.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { encodeDescribeQuorumRequest } from '../../../../engine/protocol/generated/describe-quorum-request.js';
-import { decodeDescribeQuorumResponse } from '../../../../engine/protocol/generated/describe-quorum-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../engine/protocol/writer.ts';
-import { describeQuorumApi } from '../../../../engine/quorum/describe-quorum.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { encodeDescribeQuorumRequest } from '#engine/protocol/generated/describe-quorum-request.js';
+import { decodeDescribeQuorumResponse } from '#engine/protocol/generated/describe-quorum-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import { describeQuorumApi } from '#engine/quorum/describe-quorum.ts';
 
 const log = { describeQuorum: () => null };
 

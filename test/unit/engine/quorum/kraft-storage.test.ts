@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultFeatureLevels } from '../../../../engine/quorum/bootstrap-checkpoint.ts';
+import { defaultFeatureLevels } from '#engine/quorum/bootstrap-checkpoint.ts';
 import {
   claimDirectory,
   type FormatOptions,
@@ -11,14 +11,10 @@ import {
   type LogDirectories,
   loadStorage,
   readBootstrapRecords,
-} from '../../../../engine/quorum/kraft-storage.ts';
-import {
-  decodeMetaProperties,
-  encodeMetaProperties,
-  MetaPropertiesError,
-} from '../../../../engine/quorum/meta-properties.ts';
-import { decodeQuorumState, encodeQuorumState, QuorumStateError } from '../../../../engine/quorum/quorum-state-file.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+} from '#engine/quorum/kraft-storage.ts';
+import { decodeMetaProperties, encodeMetaProperties, MetaPropertiesError } from '#engine/quorum/meta-properties.ts';
+import { decodeQuorumState, encodeQuorumState, QuorumStateError } from '#engine/quorum/quorum-state-file.ts';
+import { checksum } from '#native/checksum.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { metadataCodec, openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { batchLayout } from '../../../../engine/protocol/batch-layout.ts';
-import type { RaftResponse } from '../../../../engine/raft/types.ts';
+import { batchLayout } from '#engine/protocol/batch-layout.ts';
+import type { RaftResponse } from '#engine/raft/types.ts';
 import { openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

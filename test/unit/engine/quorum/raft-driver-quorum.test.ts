@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Voter } from '../../../../engine/raft/types.ts';
+import type { Voter } from '#engine/raft/types.ts';
 import { configRecord, openNode, type TestNode } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { metadataLogLimits } from '../../../../engine/base/metadata-limits.ts';
-import { MetadataLogError } from '../../../../engine/quorum/metadata-log.ts';
+import { metadataLogLimits } from '#engine/base/metadata-limits.ts';
+import { MetadataLogError } from '#engine/quorum/metadata-log.ts';
 import { configRecord, openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 

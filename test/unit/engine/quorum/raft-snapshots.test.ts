@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SnapshotStore } from '../../../../engine/quorum/raft-snapshots.ts';
-import type { RaftResponse } from '../../../../engine/raft/types.ts';
+import { SnapshotStore } from '#engine/quorum/raft-snapshots.ts';
+import type { RaftResponse } from '#engine/raft/types.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
 import { configRecord, openNode, testVoter, until } from '../../../support/worlds/metadata-log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';

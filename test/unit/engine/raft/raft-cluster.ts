@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { zeroUuid } from '../../../../engine/base/brands.ts';
-import type { Random } from '../../../../engine/base/random.ts';
-import { Raft } from '../../../../engine/raft/raft.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import type { Random } from '#engine/base/random.ts';
+import { Raft } from '#engine/raft/raft.ts';
 import {
   type ControlRecord,
   defaultRaftTimings,
@@ -14,7 +14,7 @@ import {
   type RaftResponse,
   type ReplicatedBatch,
   type Voter,
-} from '../../../../engine/raft/types.ts';
+} from '#engine/raft/types.ts';
 
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;

@@ -1,7 +1,7 @@
 /** A controller that restarts with an empty disk has the same node ID but a new directory ID (KIP-853). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultRaftTimings } from '../../../../engine/raft/types.ts';
+import { defaultRaftTimings } from '#engine/raft/types.ts';
 import { QuorumChecker } from './quorum-checker.ts';
 import { Cluster, seededRandom } from './raft-cluster.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { zeroUuid } from '../../../../engine/base/brands.ts';
-import type { Voter } from '../../../../engine/raft/types.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import type { Voter } from '#engine/raft/types.ts';
 import { Cluster, voterOf } from './raft-cluster.ts';
 
 test("a voter update is rejected unless it has the voter's endpoints and identity", () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Uuid } from '#engine/base/brands.ts';
+import { borrowedMetadata } from '#engine/buckets/custom-metadata.ts';
 import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
-import { borrowedMetadata } from '../../../../engine/buckets/custom-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
 import { bytesPerOffset, TierWorld } from '../../../support/worlds/tier-world.ts';
 

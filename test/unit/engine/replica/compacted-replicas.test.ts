@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { batchesOf, type ModelRecord, recordsIn } from '../../../support/worlds/compaction-model.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 

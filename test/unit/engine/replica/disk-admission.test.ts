@@ -8,7 +8,7 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { Append } from '#engine/replica/append.ts';
 import { diskRejects, diskRejectsBytes, followerLacksSpace } from '#engine/replica/disk-admission.ts';
 import type { Partition } from '#engine/replica/partition.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 
 const mib = 1 << 20;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeAlterPartitionResponse } from '../../../../engine/protocol/generated/alter-partition-response.js';
-import { Writer } from '../../../../engine/protocol/writer.ts';
-import { IsrChanges } from '../../../../engine/replica/isr-changes.ts';
-import type { AlterPartitionResult } from '../../../../engine/replica/leadership.ts';
+import { encodeAlterPartitionResponse } from '#engine/protocol/generated/alter-partition-response.js';
+import { Writer } from '#engine/protocol/writer.ts';
+import { IsrChanges } from '#engine/replica/isr-changes.ts';
+import type { AlterPartitionResult } from '#engine/replica/leadership.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const topicId = 'OLW_-dMFRtW3H0fKVauU7w';

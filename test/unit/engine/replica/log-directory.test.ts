@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseDirectory, type LogDirectory } from '../../../../engine/replica/log-directory.ts';
+import { chooseDirectory, type LogDirectory } from '#engine/replica/log-directory.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 function directories(...counts: number[]): LogDirectory[] {

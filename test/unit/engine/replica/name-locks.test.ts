@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NameLocks } from '../../../../engine/replica/name-locks.ts';
+import { NameLocks } from '#engine/replica/name-locks.ts';
 
 test('tasks with the same name run one at a time in order, without blocking other names', () => {
   const locks = new NameLocks();

@@ -1,4 +1,4 @@
-import { errorCode, errorName } from '../../../../engine/protocol/errors.ts';
+import { errorCode, errorName } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import type { ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 

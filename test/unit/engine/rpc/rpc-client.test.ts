@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { rpcLimits } from '../../../../engine/base/limits.ts';
-import { systemClock } from '../../../../engine/io/clock.ts';
-import { connect } from '../../../../engine/io/net/connect.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
-import { RpcClient } from '../../../../engine/rpc/rpc-client.ts';
+import { rpcLimits } from '#engine/base/limits.ts';
+import { systemClock } from '#engine/io/clock.ts';
+import { connect } from '#engine/io/net/connect.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { RpcClient } from '#engine/rpc/rpc-client.ts';
 import { freePort } from '../../../support/nodes/free-port.ts';
 import { FakeTransport } from '../../../support/worlds/fake-transport.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBytes } from '../../../../engine/base/host-address.ts';
-import type { StandardAcl } from '../../../../engine/metadata/acls.ts';
-import { aclOperation, aclPattern, aclPermission } from '../../../../engine/security/acl-codes.ts';
-import { AclIndex, requesterAt } from '../../../../engine/security/acl-index.ts';
+import { addressBytes } from '#engine/base/host-address.ts';
+import type { StandardAcl } from '#engine/metadata/acls.ts';
+import { aclOperation, aclPattern, aclPermission } from '#engine/security/acl-codes.ts';
+import { AclIndex, requesterAt } from '#engine/security/acl-index.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { randomAcl, randomRequest } from '../../../support/samples/random-acls.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';

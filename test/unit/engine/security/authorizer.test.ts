@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StandardAcl } from '../../../../engine/metadata/acls.ts';
-import { aclOperation, aclPattern, aclPermission, aclResource } from '../../../../engine/security/acl-codes.ts';
-import { type AuditedDecision, Authorizer } from '../../../../engine/security/authorizer.ts';
+import type { StandardAcl } from '#engine/metadata/acls.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
+import { type AuditedDecision, Authorizer } from '#engine/security/authorizer.ts';
 import { userAt } from '../../../support/samples/random-acls.ts';
 
 const settings = { superUsers: new Set(['User:root']), allowsIfNoAclFound: false };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBytes } from '../../../../engine/base/host-address.ts';
-import { isInNetwork, parseNetwork } from '../../../../engine/security/network.ts';
+import { addressBytes } from '#engine/base/host-address.ts';
+import { isInNetwork, parseNetwork } from '#engine/security/network.ts';
 
 test('a network contains the addresses that share its prefix', () => {
   const cases: readonly (readonly [network: string, inside: readonly string[], outside: readonly string[]])[] = [

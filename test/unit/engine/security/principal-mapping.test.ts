@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigError } from '../../../../engine/metadata/config/types.ts';
-import { principalRules } from '../../../../engine/security/principal-mapping.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { principalRules } from '#engine/security/principal-mapping.ts';
 
 test('a client that maps to no principal is rejected with the reason', () => {
   const errors: readonly (readonly [rules: string, reason: RegExp])[] = [

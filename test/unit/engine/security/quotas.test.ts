@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClientQuota } from '../../../../engine/metadata/client-quotas.ts';
-import { QuotaCells } from '../../../../engine/security/quota-cells.ts';
-import { QuotaTable } from '../../../../engine/security/quota-table.ts';
-import { Quotas } from '../../../../engine/security/quotas.ts';
+import type { ClientQuota } from '#engine/metadata/client-quotas.ts';
+import { QuotaCells } from '#engine/security/quota-cells.ts';
+import { QuotaTable } from '#engine/security/quota-table.ts';
+import { Quotas } from '#engine/security/quotas.ts';
 
 const key = 'producer_byte_rate';
 const ann = { user: 'ann', clientId: 'app' };

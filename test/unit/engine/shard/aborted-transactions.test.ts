@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../../../engine/base/promised.ts';
-import { decodeFetchResponse, type PartitionData } from '../../../../engine/protocol/generated/fetch-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { arenaClass } from '../../../../engine/ring/arena.ts';
+import { completed } from '#engine/base/promised.ts';
+import { decodeFetchResponse, type PartitionData } from '#engine/protocol/generated/fetch-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { arenaClass } from '#engine/ring/arena.ts';
 import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { fetchFrame } from '../../../support/worlds/request-frames.ts';
 import { type FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';

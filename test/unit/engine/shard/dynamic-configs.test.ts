@@ -18,6 +18,7 @@ import { type ConfigKey, valueToString } from '#engine/metadata/config/types.ts'
 import { validateBrokerConfigChange } from '#engine/metadata/config/validate.ts';
 import { ConfigValues } from '#engine/metadata/config/values.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { Append } from '#engine/replica/append.ts';
 import { type NodeAuthenticationOptions, nodeAuthentication } from '#engine/rpc/rpc-authentication.ts';
 import type { Kerberos } from '#engine/security/sasl/kerberos.ts';
 import { type NodeClientsOptions, nodeClients } from '#engine/security/sasl/node-clients.ts';
@@ -29,7 +30,6 @@ import type { ShardConfig } from '#engine/shard/shard-config.ts';
 import { DeadLetterWriter } from '#engine/shard/share/dead-letter-writer.ts';
 import { checksum } from '#native/checksum.ts';
 import { BackgroundPool } from '#workers/background.ts';
-import { Append } from '../../../../engine/replica/append.ts';
 import { configureShard } from '../../../support/nodes/configure-shard.ts';
 import { admin, jaas } from '../../../support/nodes/sasl-properties.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import type { FileRange } from '../../../../engine/base/transport.ts';
-import { decodeFetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { batchBaseOffset } from '../../../../engine/protocol/records/batch-view.ts';
-import { BatchWalk } from '../../../../engine/protocol/records/split-batches.ts';
-import { arenaClass } from '../../../../engine/ring/arena.ts';
+import type { FileRange } from '#engine/base/transport.ts';
+import { decodeFetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
+import { arenaClass } from '#engine/ring/arena.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { quickDirectory } from '../../../support/worlds/quick-directory.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeFetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { decodeFetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../../../../engine/base/limits.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import { decodeFetchResponse, type FetchResponse } from '../../../../engine/protocol/generated/fetch-response.js';
-import { decodeProduceResponse, type ProduceResponse } from '../../../../engine/protocol/generated/produce-response.js';
-import { Reader } from '../../../../engine/protocol/reader.ts';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
+import { limits } from '#engine/base/limits.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { decodeFetchResponse, type FetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import { decodeProduceResponse, type ProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { fetchFrame, produceFrame } from '../../../support/worlds/request-frames.ts';
 import { type FakeClient, ShardGroup } from '../../../support/worlds/shard-group.ts';
 

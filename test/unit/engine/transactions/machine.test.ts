@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionLimits } from '../../../../engine/base/coordinator-limits.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
-import type { ProducerReply } from '../../../../engine/protocol/transaction-calls.ts';
-import { assertValidTransition, type Transaction } from '../../../../engine/transactions/transaction.ts';
-import { encodeTransactionRecord } from '../../../../engine/transactions/transaction-records.ts';
-import { completed, newTransaction } from '../../../../engine/transactions/transitions.ts';
+import { transactionLimits } from '#engine/base/coordinator-limits.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ProducerReply } from '#engine/protocol/transaction-calls.ts';
+import { assertValidTransition, type Transaction } from '#engine/transactions/transaction.ts';
+import { encodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
+import { completed, newTransaction } from '#engine/transactions/transitions.ts';
 import { TransactionHost } from './transaction-host.ts';
 
 interface Producer {

@@ -1,17 +1,13 @@
 /** Hosts a transaction state machine without a real log. The test controls when records are committed. */
-import type { Moment } from '../../../../engine/base/topic-machine.ts';
-import type {
-  TransactionCall,
-  TransactionMarkers,
-  TransactionReplies,
-} from '../../../../engine/protocol/transaction-calls.ts';
-import { TransactionMachine } from '../../../../engine/transactions/machine.ts';
+import type { Moment } from '#engine/base/topic-machine.ts';
+import type { TransactionCall, TransactionMarkers, TransactionReplies } from '#engine/protocol/transaction-calls.ts';
+import { TransactionMachine } from '#engine/transactions/machine.ts';
 import {
   decodeTransactionRecord,
   encodeTransactionRecord,
   type TransactionRecord,
-} from '../../../../engine/transactions/transaction-records.ts';
-import type { TransactionConfig } from '../../../../engine/transactions/types.ts';
+} from '#engine/transactions/transaction-records.ts';
+import type { TransactionConfig } from '#engine/transactions/types.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
 const config: TransactionConfig = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Client } from '../../../../client/client.ts';
-import { ClientMetrics, type PushedPoint } from '../../../../engine/metrics/client-metrics.ts';
+import type { Client } from '#client/client.ts';
+import { ClientMetrics, type PushedPoint } from '#engine/metrics/client-metrics.ts';
 import { Caller } from '../../../../gateway/http/caller.ts';
 import { HeldBodies } from '../../../../gateway/http/held-bodies.ts';
 import { consumerSettings } from '../../../../gateway/rest/v2/consumer-settings.ts';

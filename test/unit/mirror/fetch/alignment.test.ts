@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sourceTopicIdKey } from '../../../../engine/base/mirror.ts';
-import { apiKey } from '../../../../engine/protocol/api-table.ts';
+import { sourceTopicIdKey } from '#engine/base/mirror.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
 import { align } from '../../../../mirror/fetch/alignment.ts';
 import type { FetchEnvironment, SourceConnection } from '../../../../mirror/fetch/clusters.ts';
 import { MirroredPartition } from '../../../../mirror/fetch/partition.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LeaderEpochs } from '../../../../engine/log/leader-epochs.ts';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
+import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { commonEnd, differAt } from '../../../../mirror/fetch/divergence.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 /** A log is modelled as the list of its records' leader epochs. */

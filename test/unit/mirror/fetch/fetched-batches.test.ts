@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BatchBuilder } from '../../../../engine/protocol/records/batch-builder.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { differAt } from '../../../../mirror/fetch/divergence.ts';
 import { committedBatches } from '../../../../mirror/fetch/fetched-batches.ts';
-import { checksum } from '../../../../native-bindings/checksum.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 

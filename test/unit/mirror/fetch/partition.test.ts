@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mirrorStartKey } from '../../../../engine/base/mirror.ts';
+import { mirrorStartKey } from '#engine/base/mirror.ts';
 import { MirroredPartition } from '../../../../mirror/fetch/partition.ts';
 import { fetchedTopic } from '../../../../mirror/fetch/topic-settings.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aclKey } from '../../../../client/acls.ts';
+import { aclKey } from '#client/acls.ts';
 import { AclPlanner, type AclScope, concernsMirror } from '../../../../mirror/sync/acl-plan.ts';
 import { Findings } from '../../../../mirror/sync/findings.ts';
 import { acl } from '../../../support/samples/acl-text.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { truncatedOffsetMetadata } from '../../../../engine/base/mirror.ts';
+import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
 import { OffsetActivity } from '../../../../mirror/sync/offset-activity.ts';
 import { CopiedOffsets, clamped, type WriteRule } from '../../../../mirror/sync/offset-plan.ts';
 import fc from '../../../support/samples/fast-check.ts';

@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import * as shape from '../../../../engine/base/json-shapes.ts';
+import * as shape from '#engine/base/json-shapes.ts';
 import { RegistryState } from '../../../../gateway/registry/state.ts';
 import type { Config, SchemaVersion } from '../../../../gateway/registry/types.ts';
 import { Findings } from '../../../../mirror/sync/findings.ts';

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configSource } from '../../../../client/describe-configs.ts';
-import type { TopicId } from '../../../../engine/base/brands.ts';
+import { configSource } from '#client/describe-configs.ts';
+import type { TopicId } from '#engine/base/brands.ts';
 import {
   type MirrorDefinition,
   mirrorNameKey,
   mirrorStartKey,
   mirrorStateTopic,
   sourceTopicIdKey,
-} from '../../../../engine/base/mirror.ts';
-import { copiesConfig } from '../../../../engine/base/mirror-selection.ts';
-import { restoreKey } from '../../../../engine/base/restore.ts';
-import { errorCode } from '../../../../engine/protocol/errors.ts';
+} from '#engine/base/mirror.ts';
+import { copiesConfig } from '#engine/base/mirror-selection.ts';
+import { restoreKey } from '#engine/base/restore.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { Findings } from '../../../../mirror/sync/findings.ts';
 import { groupSelection, topicSelection } from '../../../../mirror/sync/selection.ts';
 import { isOriginal } from '../../../../mirror/sync/source-topics.ts';

@@ -1,7 +1,7 @@
 /** Whole runs on a simulated cluster: `MILLRACE_LONG_TESTS=1` tries many more seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NoResponse } from '../../../../client/errors.ts';
+import { NoResponse } from '#client/errors.ts';
 import { balanceContinuously } from '../../../../operations/balance/continuous.ts';
 import { sumOf } from '../../../../operations/balance/model.ts';
 import { balanceOnce, type RunSettings } from '../../../../operations/balance/once.ts';

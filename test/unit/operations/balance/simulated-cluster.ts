@@ -1,10 +1,10 @@
 /** An in-memory cluster whose clock only advances in `sleep`. Reassignments follow the real controller's rules. */
 import assert from 'node:assert/strict';
+import { partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { NoResponse } from '#client/errors.ts';
+import type { OngoingReassignment, RejectedReassignment } from '#client/reassignments.ts';
 import { completedReassignment, planReassignment } from '#engine/controller/reassignment.ts';
-import { partitionName } from '../../../../client/call-leaders.ts';
-import type { TopicPartition } from '../../../../client/cluster.ts';
-import { NoResponse } from '../../../../client/errors.ts';
-import type { OngoingReassignment, RejectedReassignment } from '../../../../client/reassignments.ts';
 import {
   addingBrokers,
   type PlannedReassignment,

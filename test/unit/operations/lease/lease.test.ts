@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { NoResponse } from '../../../../client/errors.ts';
+import { NoResponse } from '#client/errors.ts';
 import type { ClaimStore, LeaseClaim } from '../../../../operations/lease/claims.ts';
 import { decodeHolder, encodeHolder, hasExited, thisProcess } from '../../../../operations/lease/holder.ts';
 import { Lease, LeaseLost, leaseExpiryMs } from '../../../../operations/lease/lease.ts';

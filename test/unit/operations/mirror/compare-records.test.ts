@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConsumerRecord } from '../../../../client/read-records.ts';
+import type { ConsumerRecord } from '#client/read-records.ts';
 import { compareRecords } from '../../../../operations/mirror/compare-records.ts';
 import fc from '../../../support/samples/fast-check.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultOptions } from '../../../../cli/millrace/mirror/options.ts';
-import type { MirrorDefinition } from '../../../../engine/base/mirror.ts';
-import type { FailureReason, MirroredTopicReport } from '../../../../engine/protocol/mirror-report.ts';
+import { defaultOptions } from '#cli/millrace/mirror/options.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
+import type { FailureReason, MirroredTopicReport } from '#engine/protocol/mirror-report.ts';
 import type { BrokerMirrors } from '../../../../operations/mirror/brokers.ts';
 import { initialDefinition } from '../../../../operations/mirror/definitions.ts';
 import { mirrorProblems } from '../../../../operations/mirror/problems.ts';

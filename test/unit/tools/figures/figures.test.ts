@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { publishedRuns } from '../../../../bench/published/runs.ts';
-import type { BenchReport } from '../../../../cli/millrace/bench/results/report.ts';
-import { freshFiles, withFigures } from '../../../../tools/figures/main.ts';
-import { kafkaRows, mirrorRows, queueRows } from '../../../../tools/figures/rows.ts';
-import { renderHeadlines, renderResults } from '../../../../tools/figures/tables.ts';
-import { readSource } from '../../../../tools/source-files.ts';
+import { publishedRuns } from '#bench/published/runs.ts';
+import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
+import { freshFiles, withFigures } from '#tools/figures/main.ts';
+import { kafkaRows, mirrorRows, queueRows } from '#tools/figures/rows.ts';
+import { renderHeadlines, renderResults } from '#tools/figures/tables.ts';
+import { readSource } from '#tools/source-files.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 

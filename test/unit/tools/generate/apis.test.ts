@@ -10,7 +10,7 @@ import { apiRow } from '#engine/protocol/api-table.ts';
 import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
 import { nothing } from '#engine/security/checks/authorization.ts';
 import { onCluster } from '#engine/security/checks/cluster.ts';
-import { apisPage, apisWithoutCheck, renderApisPage } from '../../../../tools/generate/apis.ts';
+import { apisPage, apisWithoutCheck, renderApisPage } from '#tools/generate/apis.ts';
 
 test('docs/reference/apis.md matches the API tables', () => {
   assert.equal(readFileSync(apisPage, 'utf8'), renderApisPage());

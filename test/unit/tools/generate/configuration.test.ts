@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { guardProblem } from '../../../../engine/metadata/config/guard-classes.ts';
-import { configurationPage, renderConfiguration } from '../../../../tools/generate/configuration.ts';
+import { guardProblem } from '#engine/metadata/config/guard-classes.ts';
+import { configurationPage, renderConfiguration } from '#tools/generate/configuration.ts';
 
 test('docs/reference/configuration.md matches the config tables', () => {
   assert.equal(readFileSync(configurationPage, 'utf8'), renderConfiguration());

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { generate, outputDirectory, readSchema, writeChanged } from '../../../../tools/generate/output.ts';
+import { generate, outputDirectory, readSchema, writeChanged } from '#tools/generate/output.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 
 test('the generated codecs match the schemas', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { currentMetricDefinitions } from '#engine/metrics/catalog.ts';
-import { metricsPage, renderMetricsPage } from '../../../../tools/generate/metrics.ts';
+import { metricsPage, renderMetricsPage } from '#tools/generate/metrics.ts';
 
 test('docs/reference/metrics.md matches the metrics table', () => {
   assert.equal(readFileSync(metricsPage, 'utf8'), renderMetricsPage());

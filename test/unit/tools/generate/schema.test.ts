@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { emitCode } from '../../../../tools/generate/emit-code.ts';
-import { fileNameOf } from '../../../../tools/generate/file-name.ts';
-import { buildModel } from '../../../../tools/generate/model.ts';
-import { readSchema } from '../../../../tools/generate/output.ts';
-import { parseSchema, type Schema } from '../../../../tools/generate/schema.ts';
-import { condition, formatVersions, parseVersions } from '../../../../tools/generate/version-range.ts';
+import { emitCode } from '#tools/generate/emit-code.ts';
+import { fileNameOf } from '#tools/generate/file-name.ts';
+import { buildModel } from '#tools/generate/model.ts';
+import { readSchema } from '#tools/generate/output.ts';
+import { parseSchema, type Schema } from '#tools/generate/schema.ts';
+import { condition, formatVersions, parseVersions } from '#tools/generate/version-range.ts';
 
 function parse(text: string): Schema {
   const schema: Schema = { apis: [], messages: [] };

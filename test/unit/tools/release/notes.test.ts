@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { notesOf } from '../../../../tools/release/notes.ts';
+import { notesOf } from '#tools/release/notes.ts';
 
 const changelog = '# Changelog\n\n## 0.2.0\n\n- Newer.\n\n## 0.1.0\n\n- First.\n- Second.\n';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { stripProgram } from '../../../../tools/release/strip-program.ts';
+import { stripProgram } from '#tools/release/strip-program.ts';
 
 const headerBytes = 64;
 

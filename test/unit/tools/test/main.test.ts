@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readSource, repositoryRoot } from '../../../../tools/source-files.ts';
+import { readSource, repositoryRoot } from '#tools/source-files.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
 const passing = (title: string): string => `import test from 'node:test';\ntest('${title}', () => {});\n`;

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { repositoryRoot } from '../../../../tools/source-files.ts';
-import type { Outcome } from '../../../../tools/test/outcome.ts';
+import { repositoryRoot } from '#tools/source-files.ts';
+import type { Outcome } from '#tools/test/outcome.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
 

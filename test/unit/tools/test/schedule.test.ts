@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { FileCosts } from '../../../../tools/test/file-costs.ts';
-import { Schedule } from '../../../../tools/test/schedule.ts';
+import type { FileCosts } from '#tools/test/file-costs.ts';
+import { Schedule } from '#tools/test/schedule.ts';
 
 /** Wall time and CPU time. */
 function costs(rows: Readonly<Record<string, readonly [number, number]>>): FileCosts {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Counts, Outcome } from '../../../../tools/test/outcome.ts';
-import { filesToRunAgain, flakyFailures, totals } from '../../../../tools/test/second-run.ts';
+import type { Counts, Outcome } from '#tools/test/outcome.ts';
+import { filesToRunAgain, flakyFailures, totals } from '#tools/test/second-run.ts';
 
 function outcome(file: string, passed: number, ...failures: string[]): Outcome {
   const counts: Counts = { tests: passed + failures.length, suites: 0, passed, cancelled: 0, skipped: 0, todo: 0 };

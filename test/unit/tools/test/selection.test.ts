@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { repositoryRoot } from '../../../../tools/source-files.ts';
-import { type FileCosts, readFileCosts } from '../../../../tools/test/file-costs.ts';
-import { alwaysShort, expectedMinutes, filesNeedingPrograms, selectFiles } from '../../../../tools/test/selection.ts';
+import { repositoryRoot } from '#tools/source-files.ts';
+import { type FileCosts, readFileCosts } from '#tools/test/file-costs.ts';
+import { alwaysShort, expectedMinutes, filesNeedingPrograms, selectFiles } from '#tools/test/selection.ts';
 
 /** The same wall and CPU time for each file. */
 function costs(rows: Readonly<Record<string, number>>): FileCosts {

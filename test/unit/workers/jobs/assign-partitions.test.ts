@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
-import { BackgroundPool } from '../../../../workers/background.ts';
+import { BackgroundPool } from '#workers/background.ts';
 import { memberOf, topicIdOf, topicsOf } from '../../../support/samples/assignment-tasks.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseConfigs, program, readTask } from '../../../../../cli/kafka/configs/options.ts';
-import { parseOptions } from '../../../../../cli/kit/option-parser.ts';
+import { parseConfigs, program, readTask } from '#cli/kafka/configs/options.ts';
+import { parseOptions } from '#cli/kit/option-parser.ts';
 
 const task = (line: string) => readTask(parseOptions(program.options, `--bootstrap-server a:1 ${line}`.split(' ')));
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DeserializeError, deserializerOf } from '../../../../../cli/kafka/console-consumer/deserializers.ts';
+import { DeserializeError, deserializerOf } from '#cli/kafka/console-consumer/deserializers.ts';
 
 const read = (name: string, hex: string) =>
   deserializerOf(`org.apache.kafka.common.serialization.${name}Deserializer`)(Buffer.from(hex, 'hex'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lineFormat, recordOf } from '../../../../../cli/kafka/console-producer/line-reader.ts';
+import { lineFormat, recordOf } from '#cli/kafka/console-producer/line-reader.ts';
 
 const keyed = lineFormat(new Map([['parse.key', 'true']]));
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { GroupCommandFailure } from '../../../../../cli/kafka/consumer-groups/failure.ts';
-import { offsetsToCsv, readOffsetsFile } from '../../../../../cli/kafka/consumer-groups/offsets-csv.ts';
+import { GroupCommandFailure } from '#cli/kafka/consumer-groups/failure.ts';
+import { offsetsToCsv, readOffsetsFile } from '#cli/kafka/consumer-groups/offsets-csv.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 test('exported offsets round-trip, even with commas and quotes in group names', (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partitionFilter } from '../../../../../cli/kafka/get-offsets/partition-filter.ts';
-import { ParsedOptions } from '../../../../../cli/kit/option-parser.ts';
+import { partitionFilter } from '#cli/kafka/get-offsets/partition-filter.ts';
+import { ParsedOptions } from '#cli/kit/option-parser.ts';
 
 const partitions = ['a', 'b'].flatMap((topic) => [0, 1, 2, 3].map((partition) => [topic, partition] as const));
 

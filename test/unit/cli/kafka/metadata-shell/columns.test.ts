@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { columns } from '../../../../../cli/kafka/metadata-shell/columns.ts';
+import { columns } from '#cli/kafka/metadata-shell/columns.ts';
 
 const names = ['acls', 'clientQuotas', 'cluster', 'configs', 'topics'];
 const show = (width: number | null) => [...columns(names, width)];

@@ -1,11 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  parsePlan,
-  parsePlanToExecute,
-  parseTopics,
-  planText,
-} from '../../../../../cli/kafka/reassign-partitions/plan.ts';
+import { parsePlan, parsePlanToExecute, parseTopics, planText } from '#cli/kafka/reassign-partitions/plan.ts';
 
 const partition = (topic: string, number: number, replicas: readonly number[]) => {
   return { topic, partition: number, replicas };

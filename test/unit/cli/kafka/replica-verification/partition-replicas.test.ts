@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OffsetMismatch, PartitionReplicas } from '../../../../../cli/kafka/replica-verification/partition-replicas.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { OffsetMismatch, PartitionReplicas } from '#cli/kafka/replica-verification/partition-replicas.ts';
+import { checksum } from '#native/checksum.ts';
 import { builderWith, plainRecords } from '../../../../support/samples/record-samples.ts';
 
 const batch = (baseOffset: number, count: number, valueBytes = 10) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodesAmong, readSignal, selectNodes, signalNodes } from '../../../../../cli/kit/server/running-nodes.ts';
+import { nodesAmong, readSignal, selectNodes, signalNodes } from '#cli/kit/server/running-nodes.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 const launcher = '/opt/millrace/bin/millrace.js';

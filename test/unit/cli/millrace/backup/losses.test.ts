@@ -1,9 +1,9 @@
 /** A backup detects missing records, and prune keeps a lost cluster's backups after the cluster is rebuilt. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { summariesOf } from '../../../../../cli/millrace/backup/generations.ts';
-import { lossesOf } from '../../../../../cli/millrace/backup/losses.ts';
-import { keptBy } from '../../../../../cli/millrace/backup/prune.ts';
+import { summariesOf } from '#cli/millrace/backup/generations.ts';
+import { lossesOf } from '#cli/millrace/backup/losses.ts';
+import { keptBy } from '#cli/millrace/backup/prune.ts';
 import type { Manifest, PartitionEntry } from '../../../../../operations/backup/manifest.ts';
 
 const nowMs = 10_000;

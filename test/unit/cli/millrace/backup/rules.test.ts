@@ -1,15 +1,15 @@
 /** Prune rules, segment reuse between backups, and the offset history. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OffsetReplay } from '#cli/millrace/backup/offset-replay.ts';
+import { type KeepRules, keptBy } from '#cli/millrace/backup/prune.ts';
+import { needsNewBase, reusable } from '#cli/millrace/backup/reuse.ts';
 import { encodeOffsetCommitKey } from '#engine/protocol/generated/offset-commit-key.js';
 import { encodeOffsetCommitValue } from '#engine/protocol/generated/offset-commit-value.js';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { OffsetReplay } from '../../../../../cli/millrace/backup/offset-replay.ts';
-import { type KeepRules, keptBy } from '../../../../../cli/millrace/backup/prune.ts';
-import { needsNewBase, reusable } from '../../../../../cli/millrace/backup/reuse.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { offsetAt, type PartitionEntry, type SegmentEntry } from '../../../../../operations/backup/manifest.ts';
 
 const hourMs = 3_600_000;

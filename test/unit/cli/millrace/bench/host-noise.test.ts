@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readTicks, ticksOfOthers } from '../../../../../cli/millrace/bench/cluster/host-noise.ts';
+import { readTicks, ticksOfOthers } from '#cli/millrace/bench/cluster/host-noise.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 test('guest ticks in /proc/stat are already included in user time', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderCharts } from '../../../../../cli/millrace/bench/results/charts.ts';
-import { compared, concatenated, merged } from '../../../../../cli/millrace/bench/results/combine.ts';
-import { pageOf } from '../../../../../cli/millrace/bench/results/page.ts';
-import { type BenchReport, type Measurement, parseReport } from '../../../../../cli/millrace/bench/results/report.ts';
-import { summaryOf } from '../../../../../cli/millrace/bench/results/summary.ts';
-import { reportLines, tablesOf } from '../../../../../cli/millrace/bench/results/tables.ts';
+import { renderCharts } from '#cli/millrace/bench/results/charts.ts';
+import { compared, concatenated, merged } from '#cli/millrace/bench/results/combine.ts';
+import { pageOf } from '#cli/millrace/bench/results/page.ts';
+import { type BenchReport, type Measurement, parseReport } from '#cli/millrace/bench/results/report.ts';
+import { summaryOf } from '#cli/millrace/bench/results/summary.ts';
+import { reportLines, tablesOf } from '#cli/millrace/bench/results/tables.ts';
 import { CommandError } from '../../../../../operations/command-error.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { measureAll, RoundSeries, warmUpAll } from '../../../../../cli/millrace/bench/scenarios/rounds.ts';
+import { measureAll, RoundSeries, warmUpAll } from '#cli/millrace/bench/scenarios/rounds.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 /** Each round takes ten seconds, and its outcome is its level. */

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
 import type { Command } from 'commander';
-import { Context } from '../../../../../cli/millrace/context.ts';
-import { makeProgram } from '../../../../../cli/millrace/main.ts';
+import { Context } from '#cli/millrace/context.ts';
+import { makeProgram } from '#cli/millrace/main.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 const root = resolve(import.meta.dirname, '../../../../..');

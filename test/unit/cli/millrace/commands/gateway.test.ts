@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
-import { run } from '../../../../../cli/millrace/main.ts';
+import { run } from '#cli/millrace/main.ts';
 import { freePort } from '../../../../support/nodes/free-port.ts';
 import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 import { eventually } from '../../../../support/nodes/until.ts';

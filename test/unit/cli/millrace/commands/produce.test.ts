@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
-import { lineReader } from '../../../../../cli/millrace/commands/produce.ts';
-import { Context } from '../../../../../cli/millrace/context.ts';
-import { makeProgram } from '../../../../../cli/millrace/main.ts';
+import { lineReader } from '#cli/millrace/commands/produce.ts';
+import { Context } from '#cli/millrace/context.ts';
+import { makeProgram } from '#cli/millrace/main.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 /** The value that `millrace produce` parses from an input line, given these arguments. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explain, rebalanceRows } from '../../../../../cli/millrace/commands/rebalances.ts';
-import type { PastRebalance } from '../../../../../engine/protocol/group-calls.ts';
+import { explain, rebalanceRows } from '#cli/millrace/commands/rebalances.ts';
+import type { PastRebalance } from '#engine/protocol/group-calls.ts';
 
 const id = (client: string, digit: number) => `${client}-${String(digit).repeat(8)}-1234-4234-8234-123456789abc`;
 const nobody = { count: 0, names: [] };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runChecks } from '#cli/millrace/commands/run-checks.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { runChecks } from '../../../../../cli/millrace/commands/run-checks.ts';
-import type { Client } from '../../../../../client/client.ts';
-import { KafkaError } from '../../../../../client/errors.ts';
 
 const client = {} as Client;
 

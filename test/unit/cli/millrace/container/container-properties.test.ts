@@ -2,13 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { clusterIdOf, containerProperties, type Environment } from '#cli/millrace/container/container-properties.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
-import {
-  clusterIdOf,
-  containerProperties,
-  type Environment,
-} from '../../../../../cli/millrace/container/container-properties.ts';
 
 const read = (environment: Environment, mounted = ''): Map<string, string> =>
   parseProperties(containerProperties(environment, mounted));

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { metricsAddress, metricsListenerIn } from '#cli/millrace/debug-bundle/cluster-parts.ts';
+import { logTail } from '#cli/millrace/debug-bundle/local-parts.ts';
+import { Secrets } from '#cli/millrace/debug-bundle/secrets.ts';
 import { nodeKeys } from '#engine/metadata/config/definitions.ts';
-import { metricsAddress, metricsListenerIn } from '../../../../../cli/millrace/debug-bundle/cluster-parts.ts';
-import { logTail } from '../../../../../cli/millrace/debug-bundle/local-parts.ts';
-import { Secrets } from '../../../../../cli/millrace/debug-bundle/secrets.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 test('all passwords are redacted, including per-listener ones, as are unknown configs', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { advertisedListenerAdvice } from '../../../../../cli/millrace/doctor/advice.ts';
+import { advertisedListenerAdvice } from '#cli/millrace/doctor/advice.ts';
 
 test('the advice gives the config line to set, and its location', () => {
   const asked = { host: 'broker1.example.com', port: 9092 };

@@ -3,7 +3,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
-import { examine, type Finding } from '../../../../../cli/millrace/doctor/examine.ts';
+import { examine, type Finding } from '#cli/millrace/doctor/examine.ts';
 import { freePort } from '../../../../support/nodes/free-port.ts';
 
 /** This key is used only by this test's server. */

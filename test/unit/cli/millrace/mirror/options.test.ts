@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvalidArgumentError } from 'commander';
-import { timeFinding } from '../../../../../cli/millrace/mirror/check/records.ts';
-import { parsePatterns } from '../../../../../cli/millrace/mirror/options.ts';
+import { timeFinding } from '#cli/millrace/mirror/check/records.ts';
+import { parsePatterns } from '#cli/millrace/mirror/options.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 test('commas separate patterns, except inside a pattern', () => {

@@ -3,9 +3,9 @@ import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:f
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { formatNode } from '#cli/millrace/cluster/prepare.ts';
+import { asOwnerOf } from '#cli/millrace/node/directories.ts';
 import { lockDirectory } from '#engine/io/directory-lock.ts';
-import { formatNode } from '../../../../../cli/millrace/cluster/prepare.ts';
-import { asOwnerOf } from '../../../../../cli/millrace/node/directories.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 const service = 54_321;

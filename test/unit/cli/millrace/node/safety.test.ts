@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { twoVotersWarning } from '../../../../../cli/millrace/commands/maintenance-status.ts';
-import type { QuorumMember } from '../../../../../client/quorum.ts';
+import { twoVotersWarning } from '#cli/millrace/commands/maintenance-status.ts';
+import type { QuorumMember } from '#client/quorum.ts';
 import { laggingPartitions, risksOfStop } from '../../../../../operations/node/safety.ts';
 import { partition } from '../../../operations/balance/clusters.ts';
 

@@ -1,10 +1,10 @@
 /** The offsets at which groups resume after a point-in-time restore. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { evidenceIn, positionsAt } from '../../../../../cli/millrace/restore/commits.ts';
-import { addOffset, type PlannedGroup } from '../../../../../cli/millrace/restore/groups.ts';
-import { RestorePointFinder } from '../../../../../cli/millrace/restore/restore-point.ts';
-import { TransactionOutcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+import { evidenceIn, positionsAt } from '#cli/millrace/restore/commits.ts';
+import { addOffset, type PlannedGroup } from '#cli/millrace/restore/groups.ts';
+import { RestorePointFinder } from '#cli/millrace/restore/restore-point.ts';
+import { TransactionOutcomes } from '#cli/millrace/restore/transactions.ts';
 import type { Commit, GroupsPart } from '../../../../../operations/backup/manifest.ts';
 
 const place = { topic: 'a', partition: 0 };

@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  type BatchInfo,
-  type RestorePoint,
-  RestorePointFinder,
-} from '../../../../../cli/millrace/restore/restore-point.ts';
-import { TransactionOutcomes } from '../../../../../cli/millrace/restore/transactions.ts';
+import { type BatchInfo, type RestorePoint, RestorePointFinder } from '#cli/millrace/restore/restore-point.ts';
+import { TransactionOutcomes } from '#cli/millrace/restore/transactions.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { overviewOf } from '#cli/millrace/top/overview.ts';
+import { screenOf } from '#cli/millrace/top/screen.ts';
+import { loadRates } from '#client/load.ts';
 import type { ShardLoad } from '#engine/protocol/load-report.ts';
-import { overviewOf } from '../../../../../cli/millrace/top/overview.ts';
-import { screenOf } from '../../../../../cli/millrace/top/screen.ts';
-import { loadRates } from '../../../../../client/load.ts';
 
 function shard(sinceMs: number, atMs: number, bytesIn: number): ShardLoad {
   const partitions = [0, 1, 2].map((partition) => ({

@@ -1,9 +1,9 @@
 /** test/golden/key-stores.test.ts compares random patterns with Java's own. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JavaPattern } from '../../../../../engine/base/java-pattern/java-pattern.ts';
-import { PatternError } from '../../../../../engine/base/java-pattern/nodes.ts';
-import { maxEffort, PatternEffortError } from '../../../../../engine/base/java-pattern/run.ts';
+import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
+import { PatternError } from '#engine/base/java-pattern/nodes.ts';
+import { maxEffort, PatternEffortError } from '#engine/base/java-pattern/run.ts';
 
 const matching = (pattern: string, texts: readonly string[]): string[] => {
   const compiled = new JavaPattern(pattern);

@@ -5,7 +5,7 @@ import type { Request } from '#engine/broker/request.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { DescribeTopicPartitionsResponse } from '#engine/protocol/generated/describe-topic-partitions-response.js';
-import { freeAccess } from '../../../../../engine/security/access.ts';
+import { freeAccess } from '#engine/security/access.ts';
 import { brokerView, FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 import { interruptedRead } from '../../../../support/worlds/interrupted-read.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BrokerRegistration } from '../../../../../engine/controller-access/channel/broker-registration.ts';
+import { BrokerRegistration } from '#engine/controller-access/channel/broker-registration.ts';
 import { directory1, supportedFeatures } from '../../../../support/worlds/controller-fixture.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';

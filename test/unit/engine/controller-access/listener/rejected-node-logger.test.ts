@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Request } from '../../../../../engine/broker/request.ts';
-import { rejectedNodeLogger } from '../../../../../engine/controller-access/listener/rejected-node-logger.ts';
-import { apiRow } from '../../../../../engine/protocol/api-table.ts';
-import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
+import type { Request } from '#engine/broker/request.ts';
+import { rejectedNodeLogger } from '#engine/controller-access/listener/rejected-node-logger.ts';
+import { apiRow } from '#engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { userAt } from '../../../../support/samples/random-acls.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 

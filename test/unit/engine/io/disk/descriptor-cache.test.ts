@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { DescriptorCache } from '../../../../../engine/io/disk/descriptor-cache.ts';
-import { RealFile } from '../../../../../engine/io/disk/real-file.ts';
+import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
+import { RealFile } from '#engine/io/disk/real-file.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 function setUp(maxOpen: number) {

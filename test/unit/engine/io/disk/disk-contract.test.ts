@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { Disk } from '../../../../../engine/base/disk.ts';
+import type { Disk } from '#engine/base/disk.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { callByCall, durableOperations } from '../../../../../engine/io/disk/durable-operations.ts';
+import { callByCall, durableOperations } from '#engine/io/disk/durable-operations.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 test('the parent of an existing directory is synced too, in case the creator was killed before its sync', async (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { GatheredWrites, type WriteCallback } from '../../../../../engine/io/disk/gathered-writes.ts';
-import { type WriterThread, writeColumn, writeColumns } from '../../../../../native-bindings/writes.ts';
+import { GatheredWrites, type WriteCallback } from '#engine/io/disk/gathered-writes.ts';
+import { type WriterThread, writeColumn, writeColumns } from '#native/writes.ts';
 
 /** A writer whose delays and completions the test controls. */
 class PlainWriter implements WriterThread {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { lane, type OperationLane, OperationQueue } from '../../../../../engine/io/disk/operation-queue.ts';
+import { lane, type OperationLane, OperationQueue } from '#engine/io/disk/operation-queue.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 class Fixture {

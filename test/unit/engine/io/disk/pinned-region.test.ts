@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { fstatSync, readSync } from 'node:fs';
 import { it } from 'node:test';
-import type { DiskFile, FileRegion } from '../../../../../engine/base/disk.ts';
-import { diskLimits } from '../../../../../engine/base/io-limits.ts';
+import type { DiskFile, FileRegion } from '#engine/base/disk.ts';
+import { diskLimits } from '#engine/base/io-limits.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';

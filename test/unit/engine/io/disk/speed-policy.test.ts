@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { SpeedPolicy } from '../../../../../engine/io/disk/speed-policy.ts';
+import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 
 /** How long direct writes stay off from `nowMs` on. */
 function quietMs(policy: SpeedPolicy, nowMs: number): number {

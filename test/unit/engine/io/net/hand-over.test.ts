@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { closeSync, fstatSync } from 'node:fs';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import type { Transport } from '../../../../../engine/base/transport.ts';
-import { adopt, listen } from '../../../../../engine/io/net/listener.ts';
-import { duplicateDescriptor, takeDescriptor } from '../../../../../native-bindings/descriptors.ts';
+import type { Transport } from '#engine/base/transport.ts';
+import { adopt, listen } from '#engine/io/net/listener.ts';
+import { duplicateDescriptor, takeDescriptor } from '#native/descriptors.ts';
 import { acceptedConnection } from '../../../../support/worlds/accepted-connection.ts';
 import { MemoryEvents } from '../../../../support/worlds/memory-events.ts';
 

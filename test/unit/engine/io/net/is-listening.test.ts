@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { isListening } from '../../../../../engine/io/net/is-listening.ts';
+import { isListening } from '#engine/io/net/is-listening.ts';
 import { freePorts } from '../../../../support/nodes/free-port.ts';
 
 const ask = (host: string, port: number): Promise<boolean | null> =>

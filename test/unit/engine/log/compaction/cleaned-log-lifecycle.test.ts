@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed, promised } from '../../../../../engine/base/promised.ts';
-import type { CleaningPlan } from '../../../../../engine/log/compaction/plan-cleaning.ts';
-import { readEndTransactionMarker } from '../../../../../engine/log/control-record.ts';
-import type { PartitionLog } from '../../../../../engine/log/partition-log.ts';
-import type { AbortedTransaction } from '../../../../../engine/log/transaction-index.ts';
-import { BatchBuilder } from '../../../../../engine/protocol/records/batch-builder.ts';
-import {
-  batchIsTransactional,
-  batchLastOffset,
-  batchProducerId,
-} from '../../../../../engine/protocol/records/batch-view.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
-import { compression } from '../../../../../native-bindings/compression.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import type { CleaningPlan } from '#engine/log/compaction/plan-cleaning.ts';
+import { readEndTransactionMarker } from '#engine/log/control-record.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { batchIsTransactional, batchLastOffset, batchProducerId } from '#engine/protocol/records/batch-view.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../../support/worlds/compaction-model.ts';

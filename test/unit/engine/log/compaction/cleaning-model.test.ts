@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../../../../engine/base/promised.ts';
-import { batchBaseOffset, batchLastOffset } from '../../../../../engine/protocol/records/batch-view.ts';
-import { compression } from '../../../../../native-bindings/compression.ts';
+import { completed } from '#engine/base/promised.ts';
+import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
+import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../../../../support/worlds/compaction-model.ts';

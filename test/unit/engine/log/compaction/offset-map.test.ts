@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KeyHash } from '../../../../../engine/log/compaction/key-hash.ts';
-import { OffsetMap } from '../../../../../engine/log/compaction/offset-map.ts';
+import { KeyHash } from '#engine/log/compaction/key-hash.ts';
+import { OffsetMap } from '#engine/log/compaction/offset-map.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 const hashKey = Uint32Array.of(0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c);

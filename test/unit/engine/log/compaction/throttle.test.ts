@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CleanerThrottle } from '../../../../../engine/log/compaction/throttle.ts';
+import { CleanerThrottle } from '#engine/log/compaction/throttle.ts';
 import { ManualClock } from '../../../../support/worlds/log-fixture.ts';
 
 /** How long the throttle blocks after `bytes`. */

@@ -10,8 +10,8 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { hasDelayMark, recordMark } from '#engine/protocol/records/delay-marks.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
-import { compression } from '../../../../../native-bindings/compression.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { builderOf, delayedBatch, type SampleRecord, seenIn } from '../../../../support/samples/delayed-batches.ts';
 import { validationConfig } from '../../../../support/samples/validation-config.ts';
 

@@ -8,9 +8,9 @@ import {
   parseBrokerConfig,
   shardCount,
   withMachineName,
-} from '../../../../../engine/metadata/config/broker-config.ts';
-import { parseProperties } from '../../../../../engine/metadata/config/properties.ts';
-import { ConfigError } from '../../../../../engine/metadata/config/types.ts';
+} from '#engine/metadata/config/broker-config.ts';
+import { parseProperties } from '#engine/metadata/config/properties.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
 import { goldenFiles, readGolden } from '../../../../golden/config/apache-config.ts';
 
 const plain: Readonly<Record<string, string>> = {

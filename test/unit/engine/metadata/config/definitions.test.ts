@@ -8,9 +8,9 @@ import {
   millraceGroupKeys,
   schemaCheckKeys,
   topicKeys,
-} from '../../../../../engine/metadata/config/definitions.ts';
-import { topicSynonyms } from '../../../../../engine/metadata/config/synonyms.ts';
-import { valueToString } from '../../../../../engine/metadata/config/types.ts';
+} from '#engine/metadata/config/definitions.ts';
+import { topicSynonyms } from '#engine/metadata/config/synonyms.ts';
+import { valueToString } from '#engine/metadata/config/types.ts';
 import { goldenFiles, readGolden } from '../../../../golden/config/apache-config.ts';
 
 interface Definition {

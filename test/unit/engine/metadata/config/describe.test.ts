@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import {
   configSource,
   type DescribedConfig,
@@ -10,10 +10,10 @@ import {
   describeClientMetrics,
   describeGroup,
   describeTopic,
-} from '../../../../../engine/metadata/config/describe.ts';
-import { startupOnlyKeys } from '../../../../../engine/metadata/config/effect.ts';
-import { type DynamicBrokerConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
-import { configTypeCode } from '../../../../../engine/metadata/config/types.ts';
+} from '#engine/metadata/config/describe.ts';
+import { startupOnlyKeys } from '#engine/metadata/config/effect.ts';
+import { type DynamicBrokerConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { configTypeCode } from '#engine/metadata/config/types.ts';
 import { goldenFiles, liveProperties, nodeSpecificKeys, readGolden } from '../../../../golden/config/apache-config.ts';
 import { plainNode } from '../../../../support/apache/plain-node.ts';
 

@@ -11,7 +11,7 @@ import {
 } from '#engine/metadata/config/definitions.ts';
 import { unnamedKeys } from '#engine/metadata/config/effect.ts';
 import { groupSynonym, topicSynonyms } from '#engine/metadata/config/synonyms.ts';
-import { listFiles, readSource } from '../../../../../tools/source-files.ts';
+import { listFiles, readSource } from '#tools/source-files.ts';
 
 /** These files only define, validate, describe or reject keys, and never use their values. */
 const withoutUse = [

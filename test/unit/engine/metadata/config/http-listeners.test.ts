@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  brokerConfigWarnings,
-  builtInProperties,
-  parseBrokerConfig,
-} from '../../../../../engine/metadata/config/broker-config.ts';
-import { millraceKeys } from '../../../../../engine/metadata/config/definitions.ts';
-import { describeBroker } from '../../../../../engine/metadata/config/describe.ts';
-import { noDynamicConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
-import { ConfigError } from '../../../../../engine/metadata/config/types.ts';
-import { validateBrokerConfigChange } from '../../../../../engine/metadata/config/validate.ts';
+import { brokerConfigWarnings, builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { millraceKeys } from '#engine/metadata/config/definitions.ts';
+import { describeBroker } from '#engine/metadata/config/describe.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { ConfigError } from '#engine/metadata/config/types.ts';
+import { validateBrokerConfigChange } from '#engine/metadata/config/validate.ts';
 
 const listener = 'millrace.metrics.listener';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keysOfJavaOptions } from '../../../../../engine/metadata/config/java-options.ts';
-import { parseJaas } from '../../../../../engine/security/sasl/jaas.ts';
-import { plainUsers } from '../../../../../engine/security/sasl/plain.ts';
+import { keysOfJavaOptions } from '#engine/metadata/config/java-options.ts';
+import { parseJaas } from '#engine/security/sasl/jaas.ts';
+import { plainUsers } from '#engine/security/sasl/plain.ts';
 
 const file = `
 /* of the brokers: { not a section } */

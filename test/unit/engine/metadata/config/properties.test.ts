@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { brokerConfigWarnings, parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
+import { brokerConfigWarnings, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import {
   decodeProperties,
   PropertiesError,
   parseOverride,
   parseProperties,
   propertiesLimits,
-} from '../../../../../engine/metadata/config/properties.ts';
+} from '#engine/metadata/config/properties.ts';
 import { askOracle } from '../../../../golden/config/apache-config.ts';
 import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
 import fc from '../../../../support/samples/fast-check.ts';

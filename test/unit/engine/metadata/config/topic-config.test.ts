@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LogConfig } from '../../../../../engine/base/log-config.ts';
-import { defaultLogConfig } from '../../../../../engine/log/config.ts';
-import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
-import { noDynamicConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
-import { type TopicConfig, topicConfig } from '../../../../../engine/metadata/config/topic-config.ts';
+import type { LogConfig } from '#engine/base/log-config.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
+import { type TopicConfig, topicConfig } from '#engine/metadata/config/topic-config.ts';
 import { minProperties } from '../../../../support/samples/minimal-properties.ts';
 
 function broker(properties: Readonly<Record<string, string>>, dynamic: Readonly<Record<string, string>> = {}) {

@@ -6,8 +6,8 @@ import {
   millraceGroupKeys,
   schemaCheckKeys,
   topicKeys,
-} from '../../../../../engine/metadata/config/definitions.ts';
-import { ConfigError, type ConfigKey, parseType, valueToString } from '../../../../../engine/metadata/config/types.ts';
+} from '#engine/metadata/config/definitions.ts';
+import { ConfigError, type ConfigKey, parseType, valueToString } from '#engine/metadata/config/types.ts';
 import { askOracle } from '../../../../golden/config/apache-config.ts';
 import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
 import fc from '../../../../support/samples/fast-check.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBrokerConfig } from '../../../../../engine/metadata/config/broker-config.ts';
-import { configOperation, configResourceType } from '../../../../../engine/metadata/config/codes.ts';
-import { noDynamicConfigs, resolveBroker } from '../../../../../engine/metadata/config/resolve.ts';
+import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { configOperation, configResourceType } from '#engine/metadata/config/codes.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import {
   applyConfigOperation,
   type ConfigProblem,
@@ -10,7 +10,7 @@ import {
   validateClientMetricsConfigs,
   validateGroupConfigs,
   validateTopicConfigs,
-} from '../../../../../engine/metadata/config/validate.ts';
+} from '#engine/metadata/config/validate.ts';
 import { goldenFiles, liveProperties, readGolden } from '../../../../golden/config/apache-config.ts';
 import { assertProportional } from '../../../../support/nodes/growth.ts';
 import { minProperties } from '../../../../support/samples/minimal-properties.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as view from '../../../../../engine/protocol/records/batch-view.ts';
-import * as numbers from '../../../../../engine/protocol/records/big-endian.ts';
-import { BatchWalk, splitBatches } from '../../../../../engine/protocol/records/split-batches.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+import * as view from '#engine/protocol/records/batch-view.ts';
+import * as numbers from '#engine/protocol/records/big-endian.ts';
+import { BatchWalk, splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import { builderWith, plainRecords } from '../../../../support/samples/record-samples.ts';
 

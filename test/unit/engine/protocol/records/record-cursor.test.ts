@@ -6,10 +6,10 @@ import {
   endTxnMarkerValue,
   readControlRecordType,
   readEndTxnMarkerEpoch,
-} from '../../../../../engine/protocol/records/control-records.ts';
-import { RecordCursor } from '../../../../../engine/protocol/records/record-cursor.ts';
-import { varintSize, varlongSize, writeVarint, writeVarlong } from '../../../../../engine/protocol/records/varints.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+} from '#engine/protocol/records/control-records.ts';
+import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { varintSize, varlongSize, writeVarint, writeVarlong } from '#engine/protocol/records/varints.ts';
+import { checksum } from '#native/checksum.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import { batchOf } from '../../../../support/samples/hostile-batches.ts';
 import { recordCases } from '../../../../support/samples/hostile-records.ts';

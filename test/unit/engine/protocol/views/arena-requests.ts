@@ -1,9 +1,9 @@
 /** Requests laid out as in an arena: in shared memory, surrounded by other bytes. */
 import assert from 'node:assert/strict';
 import type { Arbitrary } from 'fast-check';
-import { ProtocolError } from '../../../../../engine/protocol/protocol-error.ts';
-import { uuidFromBytes } from '../../../../../engine/protocol/uuid.ts';
-import { Writer } from '../../../../../engine/protocol/writer.ts';
+import { ProtocolError } from '#engine/protocol/protocol-error.ts';
+import { uuidFromBytes } from '#engine/protocol/uuid.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 export const uuid = fc.uint8Array({ minLength: 16, maxLength: 16 }).map((bytes) => uuidFromBytes(bytes, 0));

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InvariantError } from '../../../../../engine/base/assert.ts';
-import { messageLimits } from '../../../../../engine/base/limits.ts';
-import type { FileRange, Sendable } from '../../../../../engine/base/transport.ts';
-import { encodeFetchRequest, type FetchRequest } from '../../../../../engine/protocol/generated/fetch-request.js';
-import { encodeFetchResponse } from '../../../../../engine/protocol/generated/fetch-response.js';
-import type { Init } from '../../../../../engine/protocol/types.ts';
-import { uuidFromBytes, uuidToBytes } from '../../../../../engine/protocol/uuid.ts';
+import { InvariantError } from '#engine/base/assert.ts';
+import { messageLimits } from '#engine/base/limits.ts';
+import type { FileRange, Sendable } from '#engine/base/transport.ts';
+import { encodeFetchRequest, type FetchRequest } from '#engine/protocol/generated/fetch-request.js';
+import { encodeFetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import type { Init } from '#engine/protocol/types.ts';
+import { uuidFromBytes, uuidToBytes } from '#engine/protocol/uuid.ts';
 import {
   FetchRequestView,
   highestFetchVersion,
   lowestFetchVersion,
-} from '../../../../../engine/protocol/views/fetch-request-view.ts';
-import { FetchResponseWriter } from '../../../../../engine/protocol/views/fetch-response-writer.ts';
-import { Writer } from '../../../../../engine/protocol/writer.ts';
+} from '#engine/protocol/views/fetch-request-view.ts';
+import { FetchResponseWriter } from '#engine/protocol/views/fetch-response-writer.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import { type ArenaRequest, assertDamageIsHarmless, inArena, name, tags, text, uuid } from './arena-requests.ts';
 

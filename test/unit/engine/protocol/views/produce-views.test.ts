@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { messageLimits } from '../../../../../engine/base/limits.ts';
-import type { ProduceRequest } from '../../../../../engine/protocol/generated/produce-request.js';
-import { encodeProduceRequest } from '../../../../../engine/protocol/generated/produce-request.js';
-import { encodeProduceResponse } from '../../../../../engine/protocol/generated/produce-response.js';
-import type { Init } from '../../../../../engine/protocol/types.ts';
-import { uuidFromBytes, uuidToBytes } from '../../../../../engine/protocol/uuid.ts';
+import { messageLimits } from '#engine/base/limits.ts';
+import type { ProduceRequest } from '#engine/protocol/generated/produce-request.js';
+import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
+import { encodeProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import type { Init } from '#engine/protocol/types.ts';
+import { uuidFromBytes, uuidToBytes } from '#engine/protocol/uuid.ts';
 import {
   highestProduceVersion,
   lowestProduceVersion,
   ProduceRequestView,
-} from '../../../../../engine/protocol/views/produce-request-view.ts';
-import { ProduceResponseWriter } from '../../../../../engine/protocol/views/produce-response-writer.ts';
-import { Writer } from '../../../../../engine/protocol/writer.ts';
+} from '#engine/protocol/views/produce-request-view.ts';
+import { ProduceResponseWriter } from '#engine/protocol/views/produce-response-writer.ts';
+import { Writer } from '#engine/protocol/writer.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import { type ArenaRequest, assertDamageIsHarmless, inArena, name, tags, text, uuid } from './arena-requests.ts';
 

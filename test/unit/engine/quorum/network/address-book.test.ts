@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AddressBook } from '../../../../../engine/quorum/network/address-book.ts';
-import type { Voter } from '../../../../../engine/raft/types.ts';
+import { AddressBook } from '#engine/quorum/network/address-book.ts';
+import type { Voter } from '#engine/raft/types.ts';
 
 function voter(id: number, port: number): Voter {
   const endpoints = [

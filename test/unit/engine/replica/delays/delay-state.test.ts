@@ -10,7 +10,7 @@ import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { decodeDelayState, encodeDelayState } from '#engine/replica/delays/delay-file.ts';
 import { DelayState } from '#engine/replica/delays/delay-state.ts';
 import { hideWaiting } from '#engine/replica/delays/hide-waiting.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { delayedBatch, seenIn } from '../../../../support/samples/delayed-batches.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 

@@ -8,8 +8,8 @@ import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { delayMarks } from '#engine/protocol/records/delay-marks.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
-import { compression } from '../../../../../native-bindings/compression.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import {
   builderOf,
   delayedBatch,

@@ -3,22 +3,22 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { zeroUuid } from '../../../../../engine/base/brands.ts';
-import type { Api } from '../../../../../engine/broker/api.ts';
-import { brokerApis } from '../../../../../engine/broker/handlers/table.ts';
-import { privateApis } from '../../../../../engine/broker/private-apis/table.ts';
-import { decidedApis } from '../../../../../engine/controller/api-calls.ts';
-import { controllerApis } from '../../../../../engine/controller-access/listener/controller-table.ts';
-import { hasErrorCode } from '../../../../../engine/metrics/error-codes.ts';
-import { apiRow } from '../../../../../engine/protocol/api-table.ts';
-import { apiKey } from '../../../../../engine/protocol/generated/api-rows.js';
-import { Reader } from '../../../../../engine/protocol/reader.ts';
-import { Writer } from '../../../../../engine/protocol/writer.ts';
-import type { Access } from '../../../../../engine/security/access.ts';
-import { type Authorization, unchecked } from '../../../../../engine/security/checks/authorization.ts';
-import type { AnyCheck } from '../../../../../engine/security/checks/check.ts';
-import { anonymous } from '../../../../../engine/security/principal.ts';
-import { readSchema } from '../../../../../tools/generate/output.ts';
+import { zeroUuid } from '#engine/base/brands.ts';
+import type { Api } from '#engine/broker/api.ts';
+import { brokerApis } from '#engine/broker/handlers/table.ts';
+import { privateApis } from '#engine/broker/private-apis/table.ts';
+import { decidedApis } from '#engine/controller/api-calls.ts';
+import { controllerApis } from '#engine/controller-access/listener/controller-table.ts';
+import { hasErrorCode } from '#engine/metrics/error-codes.ts';
+import { apiRow } from '#engine/protocol/api-table.ts';
+import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import { Reader } from '#engine/protocol/reader.ts';
+import { Writer } from '#engine/protocol/writer.ts';
+import type { Access } from '#engine/security/access.ts';
+import { type Authorization, unchecked } from '#engine/security/checks/authorization.ts';
+import type { AnyCheck } from '#engine/security/checks/check.ts';
+import { anonymous } from '#engine/security/principal.ts';
+import { readSchema } from '#tools/generate/output.ts';
 import { makeSample, type SampleStyle } from '../../../../golden/message-samples.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 

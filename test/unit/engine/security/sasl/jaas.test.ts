@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JaasError, parseJaas } from '../../../../../engine/security/sasl/jaas.ts';
+import { JaasError, parseJaas } from '#engine/security/sasl/jaas.ts';
 
 const plain = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Patterns, patternLimits } from '#engine/base/patterns.ts';
 import { topicsOfPatterns } from '#engine/shard/groups/topics-of-patterns.ts';
-import { tryPatterns } from '../../../../../workers/patterns.ts';
+import { tryPatterns } from '#workers/patterns.ts';
 import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 test('all topics are matched against the patterns in slices', async () => {

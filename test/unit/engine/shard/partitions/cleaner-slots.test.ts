@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CleanerSlots } from '../../../../../engine/shard/partitions/cleaner-slots.ts';
+import { CleanerSlots } from '#engine/shard/partitions/cleaner-slots.ts';
 
 test("the shards share one slot per cleaner thread, and a dead shard's slots are freed", () => {
   const buffer = CleanerSlots.allocate();

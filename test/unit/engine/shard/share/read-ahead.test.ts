@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readRecords } from '#client/read-records.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { ReadAhead, ReadAheadPool } from '#engine/shard/share/read-ahead.ts';
 import type { Page } from '#engine/shard/share/read-page.ts';
-import { readRecords } from '../../../../../client/read-records.ts';
-import { BatchBuilder } from '../../../../../engine/protocol/records/batch-builder.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
-import { compression } from '../../../../../native-bindings/compression.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
 import { recordsIn } from '../../../../support/clients/messages.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';

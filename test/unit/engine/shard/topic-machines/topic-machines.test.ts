@@ -8,7 +8,7 @@ import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetc
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
-import { checksum } from '../../../../../native-bindings/checksum.ts';
+import { checksum } from '#native/checksum.ts';
 import { readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '../../../../../engine/base/promised.ts';
+import { completed } from '#engine/base/promised.ts';
 import { checkPartitionFiles, type PartitionFiles } from '../../../../support/nodes/check-partition-files.ts';
 import { appendTo, logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';

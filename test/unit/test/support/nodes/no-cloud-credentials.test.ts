@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { importsOf, readSource, repositoryRoot } from '../../../../../tools/source-files.ts';
+import { importsOf, readSource, repositoryRoot } from '#tools/source-files.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 
 const guard = 'test/support/nodes/no-cloud-credentials.ts';

@@ -1,6 +1,6 @@
 /** Formats numbers and times for display. */
 
-import { sizeText as bytes } from '../operations/size-text.ts';
+import { sizeText as bytes } from '#features/common/text/size-text.ts';
 
 export { bytes };
 

@@ -6,7 +6,7 @@ import { mirrorStateTopic, parseStored } from '#engine/base/mirror.ts';
 import type { MirrorStore } from '#engine/base/mirror-store.ts';
 import { Semaphore } from '#engine/base/semaphore.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { inChunks } from '../operations/in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { countBrokers } from './sync/local-topics.ts';
 
 const place = { topic: mirrorStateTopic, partition: 0 };

@@ -3,8 +3,8 @@
 import type { HeartbeatResponse } from '#engine/protocol/generated/heartbeat-response.js';
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
 import type { SyncGroupResponse } from '#engine/protocol/generated/sync-group-response.js';
+import { pause } from '#features/common/pause.ts';
 import { TestConnection } from '#test/support/clients/test-connection.ts';
-import { pause } from '../../operations/pause.ts';
 import { connectAll } from './group-client.ts';
 import { waitTimeoutMs } from './waiting.ts';
 

@@ -1,8 +1,8 @@
 /** Group members that use the consumer protocol (KIP-848) and heartbeat like the Java consumer. */
 
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
+import { pause } from '#features/common/pause.ts';
 import type { TestConnection } from '#test/support/clients/test-connection.ts';
-import { pause } from '../../operations/pause.ts';
 import { connectAll } from './group-client.ts';
 import type { Topic } from './topic.ts';
 import { waitTimeoutMs } from './waiting.ts';

@@ -2,8 +2,8 @@
 
 import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
 import type { OffsetCommitResponse } from '#engine/protocol/generated/offset-commit-response.js';
+import { pause } from '#features/common/pause.ts';
 import { TestConnection } from '#test/support/clients/test-connection.ts';
-import { pause } from '../../operations/pause.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
 import { type FrameSet, firstDifference } from './frames.ts';
 import type { Topic } from './topic.ts';

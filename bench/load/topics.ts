@@ -5,8 +5,8 @@ import type { DeleteTopicsResponse } from '#engine/protocol/generated/delete-top
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
+import { inParallel } from '#features/common/in-parallel.ts';
 import { TestConnection } from '#test/support/clients/test-connection.ts';
-import { inParallel } from '../../operations/backup/in-parallel.ts';
 import type { Batch } from './batches.ts';
 import type { Topic } from './topic.ts';
 

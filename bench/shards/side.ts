@@ -1,6 +1,6 @@
 /** The running broker of a column. */
 
-import { pause } from '../../operations/pause.ts';
+import { pause } from '#features/common/pause.ts';
 import { startBroker } from '../brokers.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, deleteTopic } from '../load/topics.ts';

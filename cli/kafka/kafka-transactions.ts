@@ -5,15 +5,15 @@ import type { Client } from '#client/client.ts';
 import type { KafkaError } from '#client/errors.ts';
 import { defaultSettings } from '#client/settings.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { abort } from '../../operations/transactions/abort.ts';
+import { abort } from '#features/common/transactions/abort.ts';
 import {
   coordinatorOfTransaction,
   describeTransaction,
   listTransactions,
   terminateTransaction,
-} from '../../operations/transactions/coordinated.ts';
-import { explain } from '../../operations/transactions/explain.ts';
-import { findHanging, type Search } from '../../operations/transactions/find-hanging.ts';
+} from '#features/common/transactions/coordinated.ts';
+import { explain } from '#features/common/transactions/explain.ts';
+import { findHanging, type Search } from '#features/common/transactions/find-hanging.ts';
 import { type Argument, type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
 import { clientSettings } from '../kit/connect.ts';

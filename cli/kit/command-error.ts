@@ -1,4 +1,4 @@
-import { CommandError } from '../../operations/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 export { CommandError };
 

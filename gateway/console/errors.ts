@@ -1,6 +1,6 @@
 import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '../../operations/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { HttpError } from '../http/http-error.ts';
 
 /** Extends a Kafka error mapping with the errors of operations. */

@@ -1,7 +1,7 @@
 /** The task that copies ACLs. */
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
-import { inChunks } from '../../operations/in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { mirrorsOfTopics } from '../../operations/mirror/topics.ts';
 import type { AclPlanner, MirroredNames } from './acl-plan.ts';
 import type { Findings } from './findings.ts';

@@ -3,7 +3,7 @@ import { isError, type Outcome, partitionName } from '#client/call-leaders.ts';
 import type { FoundOffset, OffsetRequest } from '#client/list-offsets.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { hasOwnRetention } from '#engine/base/mirror-selection.ts';
-import { countText } from '../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { wantedStarts } from '../../operations/mirror/log-starts.ts';
 import { Findings } from './findings.ts';
 import type { PromotionScope } from './promotion-scope.ts';

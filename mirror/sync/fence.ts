@@ -17,8 +17,8 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { namesText } from '../../operations/balance/explain.ts';
-import { inChunks } from '../../operations/in-chunks.ts';
 import { listTopics } from './described-topics.ts';
 import { topicSelection } from './selection.ts';
 import { sourceSettings } from './source-connection.ts';

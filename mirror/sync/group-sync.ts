@@ -6,8 +6,8 @@ import { anyOf } from '#engine/base/mirror-selection.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
-import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
-import { countText } from '../../operations/count-text.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import {
   countFinished,
   hasMembers,

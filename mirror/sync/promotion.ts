@@ -1,8 +1,8 @@
 /** Verifies that a promotion would lose nothing, and copies what is left. */
 
 import type { PromotionCheck, PromotionRequest, SyncTask } from '#engine/protocol/mirror-report.ts';
+import { pause } from '#features/common/pause.ts';
 import { sourceGaps } from '../../operations/mirror/source-gaps.ts';
-import { pause } from '../../operations/pause.ts';
 import { EndOffsets } from './end-offsets.ts';
 import { fenceSource } from './fence.ts';
 import { Findings } from './findings.ts';

@@ -2,7 +2,7 @@ import * as shape from '#engine/base/json-shapes.ts';
 import type { MirrorTable } from '#engine/base/mirror-store.ts';
 import { Semaphore } from '#engine/base/semaphore.ts';
 import type { SyncReport, SyncTask } from '#engine/protocol/mirror-report.ts';
-import { pause } from '../../operations/pause.ts';
+import { pause } from '#features/common/pause.ts';
 import { Findings } from './findings.ts';
 import type { PromotionScope } from './promotion-scope.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';

@@ -7,10 +7,10 @@ import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from
 import { restoreKey } from '#engine/base/restore.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
-import { inParallel, requestsAtOnce } from '../../operations/backup/in-parallel.ts';
-import { countText } from '../../operations/count-text.ts';
-import { inChunks } from '../../operations/in-chunks.ts';
-import { advanceProducerIds, firstProducerId } from '../../operations/producer-ids.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { advanceProducerIds, firstProducerId } from '#features/common/producer-ids.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import {
   type ConfigsOrError,
   configValue,

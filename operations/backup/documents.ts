@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { type Shape, ShapeError } from '#engine/base/json-shapes.ts';
 import { keyIdIn } from '#engine/buckets/encrypted-store.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 const formatVersion = 1;
 /** The limit on one object's JSON. */

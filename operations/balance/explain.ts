@@ -1,7 +1,7 @@
 /** Formats plans for the operator. */
 import { partitionName } from '#client/call-leaders.ts';
-import { countText } from '../count-text.ts';
-import { sizeText } from '../size-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import {
   addingBrokers,
   type BalancePlan,

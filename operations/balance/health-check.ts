@@ -1,5 +1,5 @@
 /** Uses client-visible state to detect whether the cluster has degraded since the run started. */
-import { countText } from '../count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from './explain.ts';
 import type { ClusterProgress } from './reassignable-cluster.ts';
 

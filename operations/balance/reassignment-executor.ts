@@ -1,9 +1,9 @@
 /** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
 import { partitionName } from '#client/call-leaders.ts';
-import { CommandError } from '../command-error.ts';
-import { countText } from '../count-text.ts';
-import { LeaseLost } from '../lease/lease.ts';
-import { sizeText } from '../size-text.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { LeaseLost } from '#features/common/lease/lease.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { batchesOf, batchOf, liveBytesPerSecond, type ReassignmentBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
 import { moveSentence, namesText, timeText } from './explain.ts';

@@ -7,8 +7,8 @@ import { backOff } from '#client/with-retries.ts';
 import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirrorDescriptions, MirrorReport } from '#engine/protocol/mirror-report.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { namesText } from '../balance/explain.ts';
-import { CommandError } from '../command-error.ts';
 
 /** A broker that has failed counts as live until it is fenced, and must not delay a command for long. */
 export const brokerTimeoutMs = 10_000;

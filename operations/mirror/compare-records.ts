@@ -1,7 +1,7 @@
 /** Finds the first difference between two logs. It does no I/O of its own. */
 import { hash } from 'node:crypto';
 import type { ConsumerRecord } from '#client/read-records.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 export interface RecordDifference {
   readonly offset: number;

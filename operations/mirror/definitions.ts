@@ -13,7 +13,7 @@ import {
   mirrorLevel,
 } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { definitionIn, definitionsIn, lacksMirroring, surveyBrokers, untilApplied } from './brokers.ts';
 
 /** The user-settable fields of a definition. */

@@ -5,7 +5,7 @@
 import type { Client } from '#client/client.ts';
 import { backOff } from '#client/with-retries.ts';
 import type { SyncTask } from '#engine/protocol/mirror-report.ts';
-import { countText } from '../count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { type MirrorStatus, readMirrorStatus, sum } from './status.ts';
 
 /** Transient errors, such as a pending leader election, clear within this time. */

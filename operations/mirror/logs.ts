@@ -7,7 +7,7 @@ import { alterMirroredLogs } from '#client/mirrors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { emptyBytes } from '#engine/protocol/types.ts';
-import { inChunks } from '../in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 
 const maxPartitionsPerRequest = 2000;

@@ -10,7 +10,7 @@ import type { Selection } from '#engine/base/mirror-selection.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
-import { inChunks } from '../in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { alterLogs, type LogAlteration, type LogResult } from './logs.ts';
 import { mirrorsOfTopics, readOnlyTopics } from './topics.ts';
 

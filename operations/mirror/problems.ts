@@ -2,8 +2,8 @@
 
 import { isTopicStopped } from '#engine/base/mirror.ts';
 import type { FailureReason } from '#engine/protocol/mirror-report.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '../balance/explain.ts';
-import { countText } from '../count-text.ts';
 import { type MirrorStatus, sum } from './status.ts';
 
 export interface MirrorProblem {

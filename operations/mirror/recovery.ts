@@ -4,7 +4,7 @@ import type { KnownTopic } from '#client/cluster.ts';
 import { backOff, isRetriable } from '#client/with-retries.ts';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import { failureRecoveries, type PartitionFailure } from '#engine/protocol/mirror-report.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { surveyBrokers } from './brokers.ts';
 import { changeMirror, requireNotStopped } from './definitions.ts';
 import { alterLogs } from './logs.ts';

@@ -3,7 +3,7 @@ import type { Client } from '#client/client.ts';
 import { isTopicStopped, type MirrorDefinition, type MirrorState } from '#engine/base/mirror.ts';
 import { followsTopics } from '#engine/base/mirror-selection.ts';
 import type { MirroredTopicReport, PartitionFailure, SyncReport } from '#engine/protocol/mirror-report.ts';
-import { countText } from '../count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { type BrokerMirrors, definitionIn, definitionsIn, reportOf, surveyBrokers } from './brokers.ts';
 import { type ReadOnlyTopic, readOnlyTopics } from './topics.ts';
 

@@ -1,7 +1,7 @@
 /** How a cutover, and its reversal, change the definition of a mirror. Pure. */
 import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { anyOf, matchesTopics } from '#engine/base/mirror-selection.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** A definition is the value of a config, which has at most 32,767 characters. */
 const maxDefinitionLength = 32_000;

@@ -7,9 +7,9 @@ import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation } from '#engine/security/acl-codes.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { namesText } from '../balance/explain.ts';
-import { CommandError } from '../command-error.ts';
-import { inChunks } from '../in-chunks.ts';
 import { brokerTimeoutMs } from './brokers.ts';
 
 export interface ReadOnlyTopic extends KnownTopic {

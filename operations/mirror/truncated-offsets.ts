@@ -7,7 +7,7 @@ import { backOff } from '#client/with-retries.ts';
 import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
-import { inParallel, requestsAtOnce } from '../backup/in-parallel.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { namesText } from '../balance/explain.ts';
 import { type PartitionPosition, readPositions, writePositions } from './group-positions.ts';
 

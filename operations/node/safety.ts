@@ -1,9 +1,9 @@
 /** Checks whether a node can stop safely, and whether it has caught up again. */
 import { partitionName } from '#client/call-leaders.ts';
 import { lostVoters, type QuorumMember } from '#client/quorum.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '../balance/explain.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
-import { countText } from '../count-text.ts';
 
 /** A controller within this many metadata records counts as caught up. */
 const caughtUpRecords = 100;

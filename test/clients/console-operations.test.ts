@@ -13,9 +13,9 @@ import { alterReassignments, listReassignments } from '#client/reassignments.ts'
 import { TransactionWriter } from '#client/transaction-writer.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
+import { ClusterClaims } from '#features/common/lease/claims.ts';
 import { bytes } from '../../console/texts.ts';
 import { startBroker } from '../../embed/index.ts';
-import { ClusterClaims } from '../../operations/lease/claims.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { openTransaction, writeInTransaction } from '../support/clients/open-transactions.ts';

@@ -8,7 +8,7 @@ import { replaysTopic } from '#client/dead-letter-notes.ts';
 import { enableKey } from '#client/dead-letters.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
-import { describeTransaction } from '../../operations/transactions/coordinated.ts';
+import { describeTransaction } from '#features/common/transactions/coordinated.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { openTransaction } from '../support/clients/open-transactions.ts';

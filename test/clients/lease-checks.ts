@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { connect } from '#client/client.ts';
-import { ClusterClaims } from '../../operations/lease/claims.ts';
-import { clusterLease } from '../../operations/lease/cluster-lease.ts';
-import { thisProcess } from '../../operations/lease/holder.ts';
-import type { Lease } from '../../operations/lease/lease.ts';
+import { ClusterClaims } from '#features/common/lease/claims.ts';
+import { clusterLease } from '#features/common/lease/cluster-lease.ts';
+import { thisProcess } from '#features/common/lease/holder.ts';
+import type { Lease } from '#features/common/lease/lease.ts';
 import { until } from '../support/nodes/until.ts';
 
 /** Holds the lease as `millrace test` during the work. */

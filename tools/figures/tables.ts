@@ -5,7 +5,7 @@ import { formatNumber, lowerIsBetter, unitOf } from '#cli/millrace/bench/results
 import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
 import { summaryOf } from '#cli/millrace/bench/results/summary.ts';
 import { type FigureVerdict, judgeFigure, verdictText } from '#cli/millrace/bench/results/verdict.ts';
-import { countText } from '../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { kafkaRows, type ResultRow } from './rows.ts';
 
 type Language = 'english' | 'chinese';

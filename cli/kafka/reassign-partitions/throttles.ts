@@ -5,7 +5,7 @@ import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import type { OngoingReassignment } from '#client/reassignments.ts';
-import { throttledLists, throttledRates } from '../../../operations/throttle-configs.ts';
+import { throttledLists, throttledRates } from '#features/common/throttle-configs.ts';
 import { replicasOf } from './directories.ts';
 import type { PartitionAssignment } from './plan.ts';
 

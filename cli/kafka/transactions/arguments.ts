@@ -1,5 +1,5 @@
-import type { AbortSpec } from '../../../operations/transactions/abort.ts';
-import type { Search } from '../../../operations/transactions/find-hanging.ts';
+import type { AbortSpec } from '#features/common/transactions/abort.ts';
+import type { Search } from '#features/common/transactions/find-hanging.ts';
 import type { Arguments } from '../../kit/argument-parser.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { integerArgument, longArgument } from './numbers.ts';

@@ -4,10 +4,10 @@
  */
 import { hash } from 'node:crypto';
 import { StoreError } from '#engine/base/object-store.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import type { Checkpoint, CheckpointedPartition, Manifest } from '../../../operations/backup/manifest.ts';
-import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { sizeOf } from './reuse.ts';
 

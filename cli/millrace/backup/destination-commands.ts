@@ -1,10 +1,10 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
 import { isReadOnlyError } from '#engine/base/object-store.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
-import { countText } from '../../../operations/count-text.ts';
-import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, printable, type Row } from '../context.ts';

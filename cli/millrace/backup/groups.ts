@@ -3,7 +3,7 @@ import { resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from '../../../operations/backup/manifest.ts';
 import type { TopicPoint } from './consistent-point.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';

@@ -1,8 +1,8 @@
 /** Verifies backups by reading them back. Shared segments are read once. */
 
+import { inParallel } from '#features/common/in-parallel.ts';
 import { type BackupDestination, storedSegment } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { inParallel } from '../../../operations/backup/in-parallel.ts';
 import type { Manifest, TopicEntry } from '../../../operations/backup/manifest.ts';
 import { checkSegment } from './check-segment.ts';
 

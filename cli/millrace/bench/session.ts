@@ -1,9 +1,9 @@
 /** One run of the benchmark: its clusters, its generator and its results. It cleans up after itself, also on Ctrl-C. */
 import { tmpdir } from 'node:os';
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import manifest from '#package.json' with { type: 'json' };
-import { countText } from '../../../operations/count-text.ts';
-import { sizeText } from '../../../operations/size-text.ts';
 import type { Streams } from '../../kit/command.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';

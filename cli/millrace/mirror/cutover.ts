@@ -5,8 +5,8 @@
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
-import { countText } from '../../../operations/count-text.ts';
 import { changeMirror, requireCurrentLevel } from '../../../operations/mirror/definitions.ts';
 import { type CutoverWaitOptions, type OpenedTopics, openTopics } from '../../../operations/mirror/open-topics.ts';
 import { checkCutoverAccess, limitedTo } from '../../../operations/mirror/promotion.ts';

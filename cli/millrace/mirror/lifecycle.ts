@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import { preparePromotion } from '#client/mirrors.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { topicSelection } from '../../../mirror/sync/selection.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
-import { countText } from '../../../operations/count-text.ts';
 import {
   changeMirror,
   removeMirror,

@@ -1,7 +1,7 @@
 /** `millrace mirror recover` */
 import type { Command } from 'commander';
+import { countText } from '#features/common/text/count-text.ts';
 import { topicSelection } from '../../../mirror/sync/selection.ts';
-import { countText } from '../../../operations/count-text.ts';
 import { executeRecovery, lossText, planRecovery, type Recovery } from '../../../operations/mirror/recovery.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput } from './report.ts';

@@ -1,8 +1,9 @@
 /** `millrace mirror status` */
 import type { Command } from 'commander';
 import type { SyncReport } from '#engine/protocol/mirror-report.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { namesText } from '../../../operations/balance/explain.ts';
-import { countText } from '../../../operations/count-text.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import {
   gapsIn,
@@ -13,7 +14,6 @@ import {
   skippedIn,
   type TopicStatus,
 } from '../../../operations/mirror/status.ts';
-import { sizeText } from '../../../operations/size-text.ts';
 import type { Context, Row } from '../context.ts';
 import { MirrorOutput, timeText } from './report.ts';
 

@@ -3,9 +3,9 @@
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
-import { countText } from '../../../operations/count-text.ts';
 import { drainBroker } from '../../../operations/node/drain.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { partitionsText, votersIn } from '../../../operations/node/safety.ts';

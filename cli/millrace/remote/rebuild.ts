@@ -9,7 +9,7 @@ import type { SegmentName, SegmentStore } from '#engine/base/segment-store.ts';
 import { finishedEvents } from '#engine/remote/metadata-records.ts';
 import { overlap } from '#engine/remote/missing-offsets.ts';
 import { type RemoteSegment, segmentState, type TieredPartition } from '#engine/remote/segment-metadata.ts';
-import { inChunks } from '../../../operations/in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import type { Context } from '../context.ts';
 import { isWrittenBy, type TierView } from './compare.ts';
 import { describeSegment } from './describe-segment.ts';

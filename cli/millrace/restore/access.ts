@@ -7,8 +7,8 @@ import { allQuotas, changeQuotas, type EntityLimits } from '#client/quotas.ts';
 import { describeCredentials } from '#client/scram-credentials.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
+import { changesPerRequest, inChunks } from '#features/common/in-chunks.ts';
 import type { AccessPart, UserCredential } from '../../../operations/backup/manifest.ts';
-import { changesPerRequest, inChunks } from '../../../operations/in-chunks.ts';
 
 export interface PlannedAccess {
   readonly acls: readonly AclContent[];

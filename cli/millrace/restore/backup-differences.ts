@@ -1,5 +1,5 @@
 /** Differences caused by the choice of backups. */
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import type { ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
 import { abbreviateList } from './notes.ts';

@@ -4,11 +4,11 @@
  */
 
 import { restoreEpochStep } from '#engine/base/restore.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { Manifest } from '../../../operations/backup/manifest.ts';
-import { sizeText } from '../../../operations/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { sharesTopics, summariesOf } from '../backup/generations.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';

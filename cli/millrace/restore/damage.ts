@@ -1,7 +1,7 @@
 /** Finds the segments that a restore cannot use, before it writes anything. */
 
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { SegmentEntry } from '../../../operations/backup/manifest.ts';
 import { checkSegment } from '../backup/check-segment.ts';
 import type { BackedUpPartition } from './source.ts';

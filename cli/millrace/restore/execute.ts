@@ -1,9 +1,9 @@
 /** Executes a restore plan. Topics are opened last, so an interrupted restore can resume at any point. */
 import type { Client } from '#client/client.ts';
 import { withRetries } from '#client/with-retries.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
-import { inChunks } from '../../../operations/in-chunks.ts';
 import { restoreAccess } from './access.ts';
 import { restoreGroup } from './groups.ts';
 import { pin, publish, tryReading } from './instant-restore.ts';

@@ -1,6 +1,6 @@
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
-import { advanceProducerIds } from '../../../operations/producer-ids.ts';
+import { advanceProducerIds } from '#features/common/producer-ids.ts';
 
 /** For a restore that creates no topic. Returns a warning if the cluster refuses a step, otherwise null. Throws NoResponse. */
 export async function skipProducerIds(client: Client, nextProducerId: bigint): Promise<string | null> {

@@ -1,8 +1,8 @@
 /** Determines the records to restore for each partition, without writing anything. */
 
+import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { inParallel, requestsAtOnce } from '../../../operations/backup/in-parallel.ts';
 import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../../../operations/backup/manifest.ts';
 import type { ChosenTopic } from './choose.ts';
 import { evidenceIn } from './commits.ts';

@@ -1,7 +1,7 @@
 /** What a restore prints: its plan first, and a summary at the end. */
 
-import { countText } from '../../../operations/count-text.ts';
-import { sizeText } from '../../../operations/size-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { type CommonOptions, type Context, printable } from '../context.ts';
 import { differenceText } from './differences.ts';
 import type { RestoreOutcome } from './execute.ts';

@@ -9,7 +9,7 @@ import { withRetries } from '#client/with-retries.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { inChunks } from '../../../operations/in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';

@@ -3,7 +3,7 @@ import type { Client } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { inChunks } from '../../../operations/in-chunks.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
 import { abbreviateList } from './notes.ts';
 import { readMark } from './progress-mark.ts';

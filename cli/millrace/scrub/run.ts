@@ -5,7 +5,7 @@ import { throwIfError } from '#client/errors.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { isUnresolved, type ScrubPass, type ScrubStatus } from '#engine/protocol/scrub-report.ts';
-import { sizeText } from '../../../operations/size-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { CommonOptions, Context } from '../context.ts';
 import { askScrubber, failureText, offsetsText } from './ask-scrubber.ts';

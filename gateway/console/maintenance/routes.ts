@@ -1,12 +1,12 @@
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { mayOnCluster } from '#client/permitted.ts';
+import { readLease } from '#features/common/lease/status.ts';
 import { balanceOnce, type RunSettings } from '../../../operations/balance/once.ts';
 import { ReassignmentExecutor } from '../../../operations/balance/reassignment-executor.ts';
 import { reassignAsRequested } from '../../../operations/balance/requested.ts';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../../../operations/balance/session.ts';
 import { Surveyor } from '../../../operations/balance/survey.ts';
-import { readLease } from '../../../operations/lease/status.ts';
 import { drainBroker, fillBroker } from '../../../operations/node/drain.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isKnown, isUpIn } from '../../../operations/node/steps.ts';

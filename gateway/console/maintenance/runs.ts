@@ -2,12 +2,12 @@
 import { randomUUID } from 'node:crypto';
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clusterLease } from '#features/common/lease/cluster-lease.ts';
+import { thisProcess } from '#features/common/lease/holder.ts';
+import { pause } from '#features/common/pause.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
-import { CommandError } from '../../../operations/command-error.ts';
-import { clusterLease } from '../../../operations/lease/cluster-lease.ts';
-import { thisProcess } from '../../../operations/lease/holder.ts';
 import { NodeOperation } from '../../../operations/node/node-operation.ts';
-import { pause } from '../../../operations/pause.ts';
 import { HttpError } from '../../http/http-error.ts';
 
 const maxLines = 500;

@@ -6,9 +6,9 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { connect } from '#client/client.ts';
 import { describeGroup } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { describeTransaction } from '#features/common/transactions/coordinated.ts';
 import { startBroker } from '../../../embed/index.ts';
 import { type Job, openQueue } from '../../../embed/queue.ts';
-import { describeTransaction } from '../../../operations/transactions/coordinated.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const hourMs = 3_600_000;

@@ -8,7 +8,7 @@ import { KafkaError } from '#client/errors.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { connectTo } from '../../../kit/connect.ts';
 import { readPropertiesFile } from '../../../kit/properties-file.ts';

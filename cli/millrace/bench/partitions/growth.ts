@@ -4,7 +4,7 @@ import { KnownCluster } from '#client/cluster.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
 import { Writer } from '#engine/protocol/writer.ts';
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { clientSettings } from '../../../kit/connect.ts';
 import type { BenchTarget } from '../cluster/target.ts';
 import { formatNumber } from '../results/figures.ts';

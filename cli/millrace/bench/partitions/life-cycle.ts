@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { withRetries } from '#client/with-retries.ts';
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import type { LocalNodes } from '../cluster/local-nodes.ts';
 import { chunksOf } from '../cluster/topics.ts';

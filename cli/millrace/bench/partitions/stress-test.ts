@@ -1,7 +1,7 @@
 /** `millrace bench partitions`: one run for each partition count, on each cluster. */
 import { describeMembers } from '#client/quorum.ts';
 import { withRetries } from '#client/with-retries.ts';
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Session } from '../session.ts';
 import { Bystander } from './bystander.ts';

@@ -1,5 +1,5 @@
 /** A report as one HTML page, without scripts or references to other files. */
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { renderCharts } from './charts.ts';
 import { Markup, markup } from './markup.ts';
 import type { BenchReport } from './report.ts';

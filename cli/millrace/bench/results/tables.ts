@@ -1,5 +1,5 @@
 /** A report as tables, for the terminal and for the page. */
-import { countText } from '../../../../operations/count-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '../../context.ts';
 import { formatNumber, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';

@@ -1,5 +1,5 @@
 /** Consumers drain a backlog while the producers keep writing. */
-import { sizeText } from '../../../../operations/size-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';

@@ -1,7 +1,7 @@
 /** Derives figures and warnings from the rounds of a workload. */
 import { crc32 } from 'node:zlib';
-import { countText } from '../../../../operations/count-text.ts';
-import { sizeText } from '../../../../operations/size-text.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
 import { formatNumber, spread } from '../results/figures.ts';

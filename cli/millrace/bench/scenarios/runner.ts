@@ -1,6 +1,6 @@
 /** Measures workloads with the generator on the clusters of a session. */
 
-import { sizeText } from '../../../../operations/size-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { monitorMachine } from '../cluster/host-noise.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';

@@ -9,7 +9,7 @@ import type { ConnectSettings } from '#client/settings.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { sizeText } from '../../../../operations/size-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { CommandError } from '../../../kit/command-error.ts';
 import { clientSettings } from '../../../kit/connect.ts';
 import type { BenchTarget } from '../cluster/target.ts';

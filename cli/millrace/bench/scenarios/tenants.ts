@@ -7,7 +7,7 @@ import { encodeListOffsetsRequest } from '#engine/protocol/generated/list-offset
 import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
 import { batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { inParallel } from '../../../../operations/backup/in-parallel.ts';
+import { inParallel } from '#features/common/in-parallel.ts';
 import { evictTopic } from '../cluster/page-cache.ts';
 import { initProducerId } from '../load/producer.ts';
 import type { TenantName } from '../options.ts';

@@ -1,7 +1,7 @@
 import * as shape from '#engine/base/json-shapes.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { RegistryClient } from '../../../../mirror/sync/registry-client.ts';
 import { schemasTopic } from '../../../../mirror/sync/selection.ts';
-import { countText } from '../../../../operations/count-text.ts';
 import { type CheckFinding, type DryRun, finding } from './findings.ts';
 
 export async function* checkSchemas({ source, options, properties, topics }: DryRun): AsyncIterable<CheckFinding> {

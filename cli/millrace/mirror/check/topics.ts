@@ -6,6 +6,8 @@ import { zeroUuid } from '#engine/base/brands.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { inChunks } from '#features/common/in-chunks.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import {
   configValue,
   describeEach,
@@ -15,8 +17,6 @@ import {
 import { schemasTopic, topicSelection } from '../../../../mirror/sync/selection.ts';
 import { copiedConfigs } from '../../../../mirror/sync/topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from '../../../../mirror/sync/topic-plan.ts';
-import { countText } from '../../../../operations/count-text.ts';
-import { inChunks } from '../../../../operations/in-chunks.ts';
 import { definitionsIn, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
 import { recordsAfterCutover } from '../../../../operations/mirror/cutover-offsets.ts';
 import {

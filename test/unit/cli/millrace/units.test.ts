@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, type Option } from 'commander';
 import { Context } from '#cli/millrace/context.ts';
 import { makeProgram } from '#cli/millrace/main.ts';
 import { durationMs, exactDurationText, parseRate } from '#cli/millrace/units.ts';
-import { sizeText } from '../../../../operations/size-text.ts';
+import { sizeText } from '#features/common/text/size-text.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 

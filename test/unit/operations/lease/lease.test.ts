@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { NoResponse } from '#client/errors.ts';
-import type { ClaimStore, LeaseClaim } from '../../../../operations/lease/claims.ts';
-import { decodeHolder, encodeHolder, hasExited, thisProcess } from '../../../../operations/lease/holder.ts';
-import { Lease, LeaseLost, leaseExpiryMs } from '../../../../operations/lease/lease.ts';
+import type { ClaimStore, LeaseClaim } from '#features/common/lease/claims.ts';
+import { decodeHolder, encodeHolder, hasExited, thisProcess } from '#features/common/lease/holder.ts';
+import { Lease, LeaseLost, leaseExpiryMs } from '#features/common/lease/lease.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 

@@ -6,7 +6,7 @@ import { pageOf } from '#cli/millrace/bench/results/page.ts';
 import { type BenchReport, type Measurement, parseReport } from '#cli/millrace/bench/results/report.ts';
 import { summaryOf } from '#cli/millrace/bench/results/summary.ts';
 import { reportLines, tablesOf } from '#cli/millrace/bench/results/tables.ts';
-import { CommandError } from '../../../../../operations/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import '../../../../support/nodes/no-cloud-credentials.ts';
 

@@ -8,9 +8,9 @@ import { borrowable } from '#cli/millrace/restore/instant-restore.ts';
 import { markText, readMark } from '#cli/millrace/restore/progress-mark.ts';
 import { readTime } from '#cli/millrace/restore/time.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
+import { firstProducerId } from '#features/common/producer-ids.ts';
 import type { BackupDestination } from '../../../../../operations/backup/destination.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from '../../../../../operations/backup/manifest.ts';
-import { firstProducerId } from '../../../../../operations/producer-ids.ts';
 
 test('a time without a zone is local, and one that does not exist is refused', (t) => {
   const zone = process.env.TZ;

@@ -2,7 +2,7 @@
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
-import { mirrorsOfTopics } from '../../operations/mirror/topics.ts';
+import { mirrorsOfTopics } from '#features/common/mirrored-topics.ts';
 import type { AclPlanner, MirroredNames } from './acl-plan.ts';
 import type { Findings } from './findings.ts';
 import { CopiedOffsets } from './offset-plan.ts';

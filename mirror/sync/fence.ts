@@ -18,7 +18,7 @@ import {
 } from '#engine/security/acl-codes.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
-import { namesText } from '../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { listTopics } from './described-topics.ts';
 import { topicSelection } from './selection.ts';
 import { sourceSettings } from './source-connection.ts';

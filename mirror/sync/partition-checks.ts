@@ -3,7 +3,7 @@ import { alterConfigs } from '#client/alter-configs.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { mirrorEpochLead, sourceEpochKey } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { namesText } from '../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { type ListedTopic, listTopics } from './described-topics.ts';
 import type { Findings } from './findings.ts';
 import type { SyncContext } from './sync-context.ts';

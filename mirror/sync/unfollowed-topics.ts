@@ -4,7 +4,7 @@ import { isError } from '#client/call-leaders.ts';
 import { deniedTopics } from '#client/listing.ts';
 import { deletionGraceMs, type MirrorDefinition, mirrorNameKey } from '#engine/base/mirror.ts';
 import { anyOf } from '#engine/base/mirror-selection.ts';
-import { namesText } from '../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { recordsAfterCutover } from '../../operations/mirror/cutover-offsets.ts';
 import type { ListedTopic } from './described-topics.ts';
 import type { Findings } from './findings.ts';

@@ -1,6 +1,8 @@
 /** Formats plans for the operator. */
+
 import { partitionName } from '#client/call-leaders.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import {
   addingBrokers,
@@ -14,18 +16,10 @@ import {
   sumOf,
 } from './model.ts';
 
-const namesShown = 3;
-
 export function timeText(ms: number): string {
   const seconds = Math.ceil(ms / 1000);
   if (seconds < 120) return `${seconds} s`;
   return seconds < 7200 ? `${Math.ceil(seconds / 60)} min` : `${(seconds / 3600).toFixed(1)} h`;
-}
-
-/** The first few, and how many more there are. */
-export function namesText(names: readonly string[]): string {
-  const more = names.length - namesShown;
-  return `${names.slice(0, namesShown).join(', ')}${more > 0 ? ` and ${more.toLocaleString('en')} more` : ''}`;
 }
 
 function brokersText(ids: readonly number[]): string {

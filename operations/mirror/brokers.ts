@@ -1,4 +1,5 @@
 /** What the live brokers report about mirrors. */
+
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
@@ -8,10 +9,9 @@ import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirrorDescriptions, MirrorReport } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { namesText } from '../balance/explain.ts';
+import { brokerTimeoutMs } from '#features/common/mirrored-topics.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 
-/** A broker that has failed counts as live until it is fenced, and must not delay a command for long. */
-export const brokerTimeoutMs = 10_000;
 const applyTimeoutMs = 30_000;
 
 export interface BrokerMirrors extends MirrorDescriptions {

@@ -8,7 +8,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { emptyBytes } from '#engine/protocol/types.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
-import { brokerTimeoutMs } from './brokers.ts';
+import { brokerTimeoutMs } from '#features/common/mirrored-topics.ts';
 
 const maxPartitionsPerRequest = 2000;
 const isrTimeoutMs = 5000;

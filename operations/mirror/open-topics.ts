@@ -11,8 +11,9 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
+import { mirrorsOfTopics } from '#features/common/mirrored-topics.ts';
 import { alterLogs, type LogAlteration, type LogResult } from './logs.ts';
-import { mirrorsOfTopics, readOnlyTopics } from './topics.ts';
+import { readOnlyTopics } from './topics.ts';
 
 export interface AbortedAtCutover {
   readonly topic: string;

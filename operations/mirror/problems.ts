@@ -3,7 +3,7 @@
 import { isTopicStopped } from '#engine/base/mirror.ts';
 import type { FailureReason } from '#engine/protocol/mirror-report.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { type MirrorStatus, sum } from './status.ts';
 
 export interface MirrorProblem {

@@ -12,14 +12,13 @@ import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import type { PromotionCheck, PromotionRequest } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
+import { brokerTimeoutMs, mirrorsOfTopics } from '#features/common/mirrored-topics.ts';
 import { pause } from '#features/common/pause.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../balance/explain.ts';
-import { brokerTimeoutMs } from './brokers.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { type CutoverWaitOptions, removeMirrorConfig } from './open-topics.ts';
 import { recoveryAdvice } from './problems.ts';
 import { gapsIn, type MirrorStatus, readMirrorStatus, skippedIn, sum } from './status.ts';
-import { mirrorsOfTopics } from './topics.ts';
 
 const pollMs = 100;
 const maxFenceLagSeconds = 10;

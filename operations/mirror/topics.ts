@@ -1,16 +1,15 @@
 /** The topics that are read-only because they belong to a mirror. */
+
 import type { Client } from '#client/client.ts';
 import type { KnownTopic } from '#client/cluster.ts';
-import { resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
-import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation } from '#engine/security/acl-codes.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
-import { namesText } from '../balance/explain.ts';
-import { brokerTimeoutMs } from './brokers.ts';
+import { mirrorsOfTopics } from '#features/common/mirrored-topics.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 
 export interface ReadOnlyTopic extends KnownTopic {
   readonly mirror: string;
@@ -27,27 +26,6 @@ export async function readOnlyTopics(client: Client, mirror?: string): Promise<R
     const own = mirrors.get(topic.name);
     return own !== undefined && own === (mirror ?? own) ? { ...topic, mirror: own } : [];
   });
-}
-
-/** Maps each read-only topic in `names` to its mirror, according to `node` or any broker. */
-export async function mirrorsOfTopics(
-  client: Client,
-  names: readonly string[],
-  node?: number,
-): Promise<Map<string, string>> {
-  const mirrors = new Map<string, string>();
-  const options = node === undefined ? {} : { node, timeoutMs: brokerTimeoutMs };
-  for (const piece of inChunks(names)) {
-    const common = { resourceType: resourceType.topic, configurationKeys: [mirrorNameKey] };
-    const resources = piece.map((resourceName) => ({ ...common, resourceName }));
-    const { results } = await client.call(apiKey.DescribeConfigs, { resources }, options);
-    for (const { errorCode: code, errorMessage, resourceName, configs } of results) {
-      if (code === errorCode.UNKNOWN_TOPIC_OR_PARTITION || code === errorCode.TOPIC_AUTHORIZATION_FAILED) continue;
-      throwIfError(code, `configs of ${resourceName}`, errorMessage);
-      if (configs[0]?.value) mirrors.set(resourceName, configs[0].value);
-    }
-  }
-  return mirrors;
 }
 
 /** Throws CommandError if the user may not delete all these topics, or may not see that they are mirrored. */

@@ -8,7 +8,7 @@ import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
-import { namesText } from '../balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { type PartitionPosition, readPositions, writePositions } from './group-positions.ts';
 
 /** A restarted cluster keeps dead members for their session timeout, which is 45 s by default. */

@@ -2,7 +2,7 @@
 import { partitionName } from '#client/call-leaders.ts';
 import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import type { ReplicaPlacement } from '../balance/model.ts';
 
 /** A controller within this many metadata records counts as caught up. */

@@ -1,7 +1,7 @@
 /** Detects when a backup holds less of a topic than its retention settings and the previous backup imply. Pure. */
 
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import type { PartitionEntry } from '../../../operations/backup/manifest.ts';
-import { abbreviateList } from '../restore/notes.ts';
 import type { SavedSettings } from './settings.ts';
 
 export interface ComparedTopic {

@@ -13,7 +13,7 @@ import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclPermission, aclResource } from '#engine/security/acl-codes.ts';
-import { abbreviateList } from '../restore/notes.ts';
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import { topicPattern } from './topic-patterns.ts';
 
 export interface HiddenResources {

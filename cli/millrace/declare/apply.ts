@@ -9,7 +9,7 @@ import { parseJaas } from '#engine/security/sasl/jaas.ts';
 import { ScramClient } from '#engine/security/sasl/scram-client.ts';
 import { LeaseDenied, type WithLease } from '#features/common/lease/cluster-lease.ts';
 import type { Lease } from '#features/common/lease/lease.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';
 import { clientSettings } from '../../kit/connect.ts';

@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { changeMirror, requireCurrentLevel } from '../../../operations/mirror/definitions.ts';
 import { type CutoverWaitOptions, type OpenedTopics, openTopics } from '../../../operations/mirror/open-topics.ts';
 import { checkCutoverAccess, limitedTo } from '../../../operations/mirror/promotion.ts';

@@ -1,7 +1,7 @@
 /** `millrace mirror failover` */
 import type { Command } from 'commander';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { gapsIn, type MirrorStatus, skippedIn, sum } from '../../../operations/mirror/status.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { preparePromotion } from '#client/mirrors.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { topicSelection } from '../../../mirror/sync/selection.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
 import {
   changeMirror,
   removeMirror,

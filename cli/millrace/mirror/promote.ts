@@ -4,7 +4,7 @@ import { type MirrorDefinition, mirrorLevel } from '#engine/base/mirror.ts';
 import { anyOf, hasOwnRetention } from '#engine/base/mirror-selection.ts';
 import type { Waivers } from '#engine/protocol/mirror-report.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { surveyBrokers } from '../../../operations/mirror/brokers.ts';
 import { requireCurrentLevel } from '../../../operations/mirror/definitions.ts';
 import { type VerifiedPromotion, verifyPromotion } from '../../../operations/mirror/promotion.ts';

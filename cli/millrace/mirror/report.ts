@@ -1,6 +1,6 @@
 /** The output of the commands for mirrors. With `--format json`, standard output has only the result. */
 import type { Command } from 'commander';
-import { namesText } from '../../../operations/balance/explain.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import type { MirrorProblem } from '../../../operations/mirror/problems.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import { isConfirmed } from '../../kit/confirm.ts';

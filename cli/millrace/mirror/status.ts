@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import type { SyncReport } from '#engine/protocol/mirror-report.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { namesText } from '../../../operations/balance/explain.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
 import {
   gapsIn,

@@ -1,8 +1,8 @@
 /** Differences caused by the choice of backups. */
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import type { ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
-import { abbreviateList } from './notes.ts';
 import type { PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 

@@ -1,10 +1,11 @@
 /** Plans the groups' offsets and configs, and flags offsets that may differ from those at the restore time. */
+
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import type { GroupsPart, Manifest } from '../../../operations/backup/manifest.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type Position, positionsAt } from './commits.ts';
 import type { RestoreDifference } from './differences.ts';
 import { addOffset, groupIn, type PlannedGroup } from './groups.ts';
-import { abbreviateList } from './notes.ts';
 import type { PlannedTopic } from './plan.ts';
 import { timeText } from './time.ts';
 import type { TransactionOutcomes } from './transactions.ts';

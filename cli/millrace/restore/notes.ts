@@ -1,9 +1,5 @@
 /** Formats the notes of a restore plan. */
-
-/** Lists up to ten names. */
-export function abbreviateList(names: readonly string[]): string {
-  return names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${names.length - 10} more` : '');
-}
+import { abbreviateList } from '#features/common/text/names-text.ts';
 
 /** Merges notes that differ only in their topic. */
 export function groupNotes(notes: readonly string[]): string[] {

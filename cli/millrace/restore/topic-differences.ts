@@ -1,8 +1,9 @@
 /** Determines how a restored topic may differ from its state at the restore time. Pure. */
+
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
-import { abbreviateList } from './notes.ts';
 import { hasOldTimestamps, type PartitionRecords, type PlannedRecords } from './records.ts';
 import { timeText } from './time.ts';
 

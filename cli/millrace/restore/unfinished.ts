@@ -4,8 +4,8 @@ import { resourceType } from '#client/describe-configs.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
+import { abbreviateList } from '#features/common/text/names-text.ts';
 import type { Diagnostic } from '../doctor/advice.ts';
-import { abbreviateList } from './notes.ts';
 import { readMark } from './progress-mark.ts';
 import { timeText } from './time.ts';
 

@@ -3,7 +3,7 @@ import type { KnownTopic, TopicPartition } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ProducerState } from '#engine/protocol/generated/describe-producers-response.js';
-import { mirrorsOfTopics } from '../../../operations/mirror/topics.ts';
+import { mirrorsOfTopics } from '../mirrored-topics.ts';
 import { describeTransaction, listTransactions } from './coordinated.ts';
 import { explain } from './explain.ts';
 

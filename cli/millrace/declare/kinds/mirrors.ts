@@ -6,8 +6,8 @@ import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { namesText } from '#features/common/text/names-text.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
-import { namesText } from '../../../../operations/balance/explain.ts';
 import { definitionsIn, lacksMirroring, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
 import {
   changeMirror,

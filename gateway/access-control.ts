@@ -1,10 +1,10 @@
 import type { Logger } from '#engine/base/logger.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { AccessSettings } from './access-settings.ts';
 import type { CallerClients } from './caller-clients.ts';
 import { Editors } from './editors.ts';
 import type { AccessControl, CompletedRequest } from './http/application.ts';
 import { Caller } from './http/caller.ts';
-import { HttpError } from './http/http-error.ts';
 import { isMutating, type Route } from './http/route.ts';
 import { anonymous, type Identity, identityIn, userKey } from './identity.ts';
 import { OpenIdProvider } from './open-id/provider.ts';

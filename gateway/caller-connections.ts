@@ -8,8 +8,8 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { gssapiClient } from '#engine/security/sasl/gssapi.ts';
 import { KerberosError } from '#engine/security/sasl/kerberos.ts';
 import { type SaslClients, saslClients } from '#engine/security/sasl/sasl-clients.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Caller } from './http/caller.ts';
-import { HttpError } from './http/http-error.ts';
 import { credentialsIn, nameAndPassword } from './identity.ts';
 
 export interface CallerListener extends ConnectSettings {

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { HttpError } from './http/http-error.ts';
-import { refused } from './registry/errors.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { refused } from '#features/common/schemas/errors.ts';
 import type { SchemaTask } from './registry/schema-tasks.ts';
 import type { SchemaRequest, SchemaResponse } from './work-on-schemas.ts';
 

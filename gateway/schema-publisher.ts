@@ -2,11 +2,11 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '#engine/base/logger.ts';
 import { SchemaIds } from '#engine/base/schema-ids.ts';
+import { digestOf } from '#features/common/schemas/guid.ts';
+import type { KafkaSchemaLog } from '#features/common/schemas/schema-log.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 import { SchemaResponses } from './payload-checks/schema-responses.ts';
-import { digestOf } from './registry/guid.ts';
-import type { KafkaSchemaLog } from './registry/schema-log.ts';
-import type { RegistryState } from './registry/state.ts';
-import type { SchemaVersion } from './registry/types.ts';
 
 /** The polling interval while the topic is missing or unreadable. */
 const checkIntervalMs = 200;

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { Logger } from '#engine/base/logger.ts';
 import { SchemaIds } from '#engine/base/schema-ids.ts';
-import type { KafkaSchemaLog } from './registry/schema-log.ts';
-import { problemWarning, type TopicProblem } from './registry/topic-check.ts';
+import type { KafkaSchemaLog } from '#features/common/schemas/schema-log.ts';
+import { problemWarning, type TopicProblem } from '#features/common/schemas/topic-check.ts';
 
 const defaultIntervalMs = 30_000;
 

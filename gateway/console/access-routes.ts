@@ -3,7 +3,7 @@ import { type ListedType, listingGaps } from '#client/listing.ts';
 import { allows, mayOnCluster } from '#client/permitted.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';

@@ -1,6 +1,6 @@
 import type { Client } from '#client/client.ts';
 import { mayOnCluster } from '#client/permitted.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { ConsoleServices } from './services.ts';
 
 /** The caller's client, if brokers allow it this operation on the cluster. Throws HttpError. */

@@ -5,7 +5,7 @@ import { type ConfigResource, configSource, describeConfigs, resourceType } from
 import { KafkaError } from '#client/errors.ts';
 import { millraceGroupKeys } from '#engine/metadata/config/definitions.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../http/route.ts';
 import { mapOf, object, text } from '../http/shapes.ts';
 import { requiredText } from './query.ts';

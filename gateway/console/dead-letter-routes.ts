@@ -8,7 +8,7 @@ import {
   listDeadLetters,
   readDeadLetter,
 } from '#client/dead-letters.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { flag, integer, listOf, object, optional } from '../http/shapes.ts';
 import { describedRecord } from '../shared/readable.ts';

@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import { electLeaders } from '#client/elect-leaders.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Route, withBody } from '../http/route.ts';
 import { listOf, object, oneOf } from '../http/shapes.ts';
 import { clientAllowedTo } from './cluster-access.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** Extends a Kafka error mapping with the errors of operations. */
 export function withOperationErrors(errorOf: (error: unknown) => HttpError | undefined): typeof errorOf {

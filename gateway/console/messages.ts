@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Call, Route } from '../http/route.ts';
 import { chosenPartitions } from '../shared/chosen-partitions.ts';
 import { type Filter, parseFilter } from '../shared/filter.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { HttpError } from '#features/common/http-error.ts';
 import { readFiles, type ServedFile } from '../http/files.ts';
-import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 
 /** Restricts scripts and requests to this origin, so that user-supplied text can never be executed. */

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Call } from '../http/route.ts';
 
 /** A required, non-empty parameter. Throws HttpError. */

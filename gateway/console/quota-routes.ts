@@ -1,5 +1,5 @@
 import { allQuotas, changeQuotas } from '#client/quotas.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { RawNumber } from '../http/json-text.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
 import { mapOf, nullable, object, type Shape, text } from '../http/shapes.ts';

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { integer, listOf, object, type Shape, text } from '../http/shapes.ts';
 
 /** A partition number or broker ID. */

@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
 import { type ScramMechanism, scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
 import { object, oneOf, type Shape } from '../http/shapes.ts';
 import { requiredText } from './query.ts';

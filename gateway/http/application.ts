@@ -1,10 +1,10 @@
 import { Hono } from 'hono';
 import { normalizeAddress } from '#engine/base/host-address.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { Caller } from './caller.ts';
 import { BodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';
 import { HeldBodies } from './held-bodies.ts';
-import { HttpError } from './http-error.ts';
 import { readJsonText, writeJson } from './json-text.ts';
 import { type BodySource, type Call, Reply, type Route } from './route.ts';
 

@@ -1,5 +1,5 @@
 import { TextDecoder } from 'node:util';
-import { HttpError } from './http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 const inHeader = /;\s*charset\s*=\s*"?([^";\s]+)/i;
 

@@ -1,6 +1,6 @@
+import { HttpError } from '#features/common/http-error.ts';
 import type { Caller } from './caller.ts';
 import { isWithinShare } from './fair-share.ts';
-import { HttpError } from './http-error.ts';
 
 /** Accounts for a request's buffered body bytes. A negative number releases them. Throws HttpError. */
 export type Hold = (bytes: number) => void;

@@ -1,6 +1,6 @@
+import { HttpError } from '#features/common/http-error.ts';
 import { BodyDecoder } from './charset.ts';
 import type { Hold } from './held-bodies.ts';
-import { HttpError } from './http-error.ts';
 import type { BodySource } from './route.ts';
 
 /**

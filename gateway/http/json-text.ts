@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { HttpError } from './http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** Bounds the recursion of code that walks values. */
 const maxLevels = 1000;

@@ -1,4 +1,4 @@
-import { HttpError } from './http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { RawNumber, writeJson } from './json-text.ts';
 
 /**

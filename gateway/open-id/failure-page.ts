@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Call, Reply } from '../http/route.ts';
 
 /** Renders login errors as a page for browsers. It never redirects, so it cannot cause a loop. */

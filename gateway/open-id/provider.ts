@@ -1,6 +1,6 @@
 import { decodeJwt, errors } from 'jose';
 import type { ClientAuth, Configuration } from 'openid-client';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 export interface OpenIdSettings {
   readonly issuer: string;

@@ -1,5 +1,5 @@
+import { HttpError } from '#features/common/http-error.ts';
 import { Caller } from '../http/caller.ts';
-import { HttpError } from '../http/http-error.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 import { withFailurePage } from './failure-page.ts';
 import type { OpenIdProvider } from './provider.ts';

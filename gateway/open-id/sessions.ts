@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
+import { HttpError } from '#features/common/http-error.ts';
 import { evictFromLargestOwner } from '../http/fair-share.ts';
-import { HttpError } from '../http/http-error.ts';
 import type { LoginChecks, OpenIdProvider, OpenIdTokens } from './provider.ts';
 
 interface Login extends LoginChecks {

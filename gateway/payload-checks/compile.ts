@@ -1,7 +1,7 @@
+import type { SchemaContent } from '#features/common/schemas/types.ts';
 import { parseAvro } from '../registry/avro/format.ts';
 import { parseProtobuf } from '../registry/protobuf/format.ts';
 import type { Dependency } from '../registry/schema-format.ts';
-import type { SchemaContent } from '../registry/types.ts';
 import { avroValidator } from './avro.ts';
 import { jsonValidator } from './json.ts';
 import { protobufValidator } from './protobuf.ts';

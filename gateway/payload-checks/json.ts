@@ -1,5 +1,5 @@
 import { payloadLimits } from '#engine/base/payload-limits.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { readJsonText } from '../http/json-text.ts';
 import { valueCheck } from '../registry/json/value-misfits.ts';
 import type { Dependency } from '../registry/schema-format.ts';

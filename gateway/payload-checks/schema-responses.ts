@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { BroadcastChannel } from 'node:worker_threads';
 import { payloadLimits } from '#engine/base/payload-limits.ts';
 import type { SchemaName } from '#engine/base/schema-ids.ts';
-import { digestOf } from '../registry/guid.ts';
+import { digestOf } from '#features/common/schemas/guid.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 import { type Dependency, InvalidSchema } from '../registry/schema-format.ts';
 import { dependenciesOf } from '../registry/schemas.ts';
-import type { RegistryState } from '../registry/state.ts';
-import type { SchemaVersion } from '../registry/types.ts';
 
 /** A request from a background thread, which gets the response on its own channel. */
 export interface SchemaRequest {

@@ -1,5 +1,5 @@
+import type { CompatibilityLevel } from '#features/common/schemas/types.ts';
 import { type Incompatibility, type ParsedSchema, StepBudget, tooDeep } from './schema-format.ts';
-import type { CompatibilityLevel } from './types.ts';
 
 export interface OlderSchema {
   readonly version: number;

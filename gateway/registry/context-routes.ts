@@ -1,8 +1,8 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { defaultContext } from '#features/common/schemas/subjects.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
 import type { Registry } from './registry.ts';
 import { page, pages } from './responses.ts';
-import { defaultContext } from './subjects.ts';
 
 export function contextRoutes(registry: () => Promise<Registry>): Route[] {
   return [

@@ -1,10 +1,10 @@
-import type { Decision } from './decision.ts';
-import { refused } from './errors.ts';
-import type { Settings } from './settings.ts';
-import type { RegistryState } from './state.ts';
-import type { StoredRecord } from './stored-records.ts';
-import { isInScope } from './subjects.ts';
-import type { SchemaVersion } from './types.ts';
+import type { Decision } from '#features/common/schemas/decision.ts';
+import { refused } from '#features/common/schemas/errors.ts';
+import type { Settings } from '#features/common/schemas/settings.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import type { StoredRecord } from '#features/common/schemas/stored-records.ts';
+import { isInScope } from '#features/common/schemas/subjects.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 
 /** Versions are first soft-deleted, which keeps old records readable, and then hard-deleted. */
 export class Deletions {

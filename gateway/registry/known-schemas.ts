@@ -1,10 +1,10 @@
-import { isInvalid } from './errors.ts';
-import { digestOf } from './guid.ts';
+import { isInvalid } from '#features/common/schemas/errors.ts';
+import { digestOf } from '#features/common/schemas/guid.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import { referredSubject } from '#features/common/schemas/subjects.ts';
+import type { Reference, SchemaContent, SchemaVersion } from '#features/common/schemas/types.ts';
 import { roundedText } from './rounded-text.ts';
 import type { Schemas } from './schemas.ts';
-import type { RegistryState } from './state.ts';
-import { referredSubject } from './subjects.ts';
-import type { Reference, SchemaContent, SchemaVersion } from './types.ts';
 import { isEmptyMetadata, versionProperty, withoutVersionProperty } from './version-property.ts';
 
 /** Finds out which versions have the schema that a client sends. Call it within `Schemas.complete`. */

@@ -1,18 +1,18 @@
-import type { Decision } from './decision.ts';
-import { refused } from './errors.ts';
-import { digestOf } from './guid.ts';
-import { addsToSchemas, withInheritance, withText } from './inheritance.ts';
+import type { Decision } from '#features/common/schemas/decision.ts';
+import { refused } from '#features/common/schemas/errors.ts';
+import { digestOf } from '#features/common/schemas/guid.ts';
+import { addsToSchemas, withInheritance, withText } from '#features/common/schemas/inheritance.ts';
+import type { Settings } from '#features/common/schemas/settings.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import type { StoredRecord } from '#features/common/schemas/stored-records.ts';
+import { defaultContext, isSubjectName, referredSubject, splitSubject } from '#features/common/schemas/subjects.ts';
+import type { Config, SchemaContent, SchemaVersion } from '#features/common/schemas/types.ts';
 import { type KnownSchemas, sortedReferences } from './known-schemas.ts';
 import { earlierLayout } from './protobuf/earlier-layout.ts';
 import { lostReservations, reservedIn } from './reserved-fields.ts';
 import type { SchemaRules } from './schema-tasks.ts';
 import type { Schemas } from './schemas.ts';
-import type { Settings } from './settings.ts';
-import type { RegistryState } from './state.ts';
-import type { StoredRecord } from './stored-records.ts';
-import { defaultContext, isSubjectName, referredSubject, splitSubject } from './subjects.ts';
 import type { TagEdits } from './tags/entity.ts';
-import type { Config, SchemaContent, SchemaVersion } from './types.ts';
 import { versionProperty, withoutVersionProperty, withVersionProperty } from './version-property.ts';
 
 /** Longer texts would block the thread. */

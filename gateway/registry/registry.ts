@@ -1,17 +1,23 @@
-import type { SchemaLog } from './decision.ts';
+import type { SchemaLog } from '#features/common/schemas/decision.ts';
+import { refused } from '#features/common/schemas/errors.ts';
+import { withInheritance } from '#features/common/schemas/inheritance.ts';
+import { type ConfigChanges, Settings } from '#features/common/schemas/settings.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import {
+  defaultContext,
+  normalizeSubject,
+  splitSubject,
+  startsWith,
+  subjectIn,
+} from '#features/common/schemas/subjects.ts';
+import type { Config, Mode, SchemaContent, SchemaVersion } from '#features/common/schemas/types.ts';
 import { Deletions } from './deletions.ts';
-import { refused } from './errors.ts';
-import { withInheritance } from './inheritance.ts';
 import { KnownSchemas } from './known-schemas.ts';
 import { contentForLookup, NewVersions, type Registration } from './new-versions.ts';
 import { isCompiled } from './protobuf/read-schema.ts';
 import type { ParsedSchema } from './schema-format.ts';
 import { type OffloadTask, Schemas } from './schemas.ts';
-import { type ConfigChanges, Settings } from './settings.ts';
-import type { RegistryState } from './state.ts';
-import { defaultContext, normalizeSubject, splitSubject, startsWith, subjectIn } from './subjects.ts';
 import type { SchemaTags } from './tags/entity.ts';
-import type { Config, Mode, SchemaContent, SchemaVersion } from './types.ts';
 
 /** Whether soft-deleted versions and subjects are excluded, included or the only ones returned. */
 export type DeletedFilter = 'without' | 'with' | 'only';

@@ -1,10 +1,10 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import { withText } from '#features/common/schemas/inheritance.ts';
+import { type SchemaContent, schemaTypes } from '#features/common/schemas/types.ts';
 import { flag, int32, listOf, oneOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
-import { refused } from './errors.ts';
-import { withText } from './inheritance.ts';
 import type { Registration } from './new-versions.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import { entityTypes, type SchemaTags, type TagEdits } from './tags/entity.ts';
-import { type SchemaContent, schemaTypes } from './types.ts';
 
 const reference = openObject({ name: text, subject: text, version: int32 });
 

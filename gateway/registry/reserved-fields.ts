@@ -1,4 +1,4 @@
-import type { SchemaContent } from './types.ts';
+import type { SchemaContent } from '#features/common/schemas/types.ts';
 
 /** The metadata property that reserves field names for later versions. It is enforced only if configured. */
 const property = 'confluent:reserved';

@@ -1,9 +1,9 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import { digestOf, guidOf } from '#features/common/schemas/guid.ts';
+import { normalizeSubject, referredSubject } from '#features/common/schemas/subjects.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 import { type Call, Reply } from '../http/route.ts';
-import { refused } from './errors.ts';
-import { digestOf, guidOf } from './guid.ts';
 import type { DeletedFilter, Registry } from './registry.ts';
-import { normalizeSubject, referredSubject } from './subjects.ts';
-import type { SchemaVersion } from './types.ts';
 
 export const registryContentType = 'application/vnd.schemaregistry.v1+json';
 

@@ -1,7 +1,8 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { associationRoutes } from './association-routes.ts';
 import { contextRoutes, inEachContext } from './context-routes.ts';
-import { refused } from './errors.ts';
 import type { Registry } from './registry.ts';
 import { parseLookupSchema, registrationOf, type SchemaFields, schemaShape } from './request-fields.ts';
 import {
@@ -18,7 +19,6 @@ import {
 import { schemaRoutes } from './schema-routes.ts';
 import { settingsRoutes } from './settings-routes.ts';
 import { tagRoute } from './tag-route.ts';
-import type { SchemaVersion } from './types.ts';
 
 /** `registry` resolves once it has caught up with all earlier writes. */
 export function registryRoutes(registry: () => Promise<Registry>): Route[] {

@@ -1,6 +1,6 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import { type Metadata, type Rule, type RuleSet, ruleKinds } from '#features/common/schemas/types.ts';
 import { flag, listOf, mapOf, oneOf, openObject, optional, type Shape, text } from '../http/shapes.ts';
-import { refused } from './errors.ts';
-import { type Metadata, type Rule, type RuleSet, ruleKinds } from './types.ts';
 
 const upgrades = ['UPGRADE', 'DOWNGRADE', 'UPDOWN'] as const;
 const transfers = ['WRITE', 'READ', 'WRITEREAD'] as const;

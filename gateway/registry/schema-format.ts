@@ -1,7 +1,7 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { refused } from '#features/common/schemas/errors.ts';
+import type { SchemaContent, SchemaType } from '#features/common/schemas/types.ts';
 import { readJsonText } from '../http/json-text.ts';
-import { refused } from './errors.ts';
-import type { SchemaContent, SchemaType } from './types.ts';
 
 /** One reason why a reader with one schema cannot read what was written with another. */
 export interface Incompatibility {

@@ -1,5 +1,5 @@
-import { HttpError } from '../http/http-error.ts';
-import { refused } from './errors.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { refused } from '#features/common/schemas/errors.ts';
 import { StepBudget, TooManySteps } from './schema-format.ts';
 import { SchemaReader } from './schema-reader.ts';
 import { execute, type SchemaTask } from './schema-tasks.ts';

@@ -1,10 +1,10 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { parseAvro } from './avro/format.ts';
-import { refused } from './errors.ts';
 import { parseJsonSchema } from './json/format.ts';
 import { LruCache } from './lru-cache.ts';
 import { parseProtobuf } from './protobuf/format.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, type ParseSchema, tooDeep } from './schema-format.ts';
-import type { SchemaType } from './types.ts';
 
 const formats: Readonly<Record<SchemaType, ParseSchema>> = {
   AVRO: parseAvro,

@@ -1,10 +1,10 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import { splitSubject } from '#features/common/schemas/subjects.ts';
+import { ruleKinds, type SchemaVersion, schemaTypes } from '#features/common/schemas/types.ts';
 import { jsonList } from '../http/json-list.ts';
 import { type Call, Reply, type Route } from '../http/route.ts';
-import { refused } from './errors.ts';
 import type { Registry } from './registry.ts';
 import { deletedOf, described, formats, page, pages, rawSchema, registryContentType } from './responses.ts';
-import { splitSubject } from './subjects.ts';
-import { ruleKinds, type SchemaVersion, schemaTypes } from './types.ts';
 
 /** Routes for schemas without regard to subjects. */
 export function schemaRoutes(registry: () => Promise<Registry>): Route[] {

@@ -1,11 +1,11 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import type { CompatibilityLevel } from '#features/common/schemas/types.ts';
 import { incompatibilities } from './compatibility.ts';
-import { refused } from './errors.ts';
 import type { ParsedSchema, StepBudget } from './schema-format.ts';
 import { parseCost, type ResolvedSchema, type SchemaReader } from './schema-reader.ts';
 import type { TagEdits } from './tags/entity.ts';
 import { inlineTagsOf, withInlineTags } from './tags/inline-tags.ts';
 import { topFieldsOf } from './top-fields.ts';
-import type { CompatibilityLevel } from './types.ts';
 
 /** The rules that a subject's settings impose on a new schema. */
 export interface SchemaRules {

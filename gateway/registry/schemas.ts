@@ -1,14 +1,14 @@
-import { HttpError } from '../http/http-error.ts';
-import { refused } from './errors.ts';
-import { digestOf, guidOf, textDigestOf } from './guid.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { refused } from '#features/common/schemas/errors.ts';
+import { digestOf, guidOf, textDigestOf } from '#features/common/schemas/guid.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import { referredSubject } from '#features/common/schemas/subjects.ts';
+import type { SchemaContent, SchemaVersion } from '#features/common/schemas/types.ts';
 import { LruCache } from './lru-cache.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, StepBudget, TooManySteps } from './schema-format.ts';
 import { type ResolvedSchema, SchemaReader } from './schema-reader.ts';
 import { execute, keyOf, parseCostOfTask, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
-import type { RegistryState } from './state.ts';
-import { referredSubject } from './subjects.ts';
 import type { SchemaTags, TagEdits } from './tags/entity.ts';
-import type { SchemaContent, SchemaVersion } from './types.ts';
 
 const maxBytes = 1024 * 1024;
 const maxDependencies = 1000;

@@ -1,8 +1,8 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import type { ConfigChanges } from '#features/common/schemas/settings.ts';
+import { type CompatibilityLevel, compatibilityLevels } from '#features/common/schemas/types.ts';
 import { flag, openObject, settable, text, type ValueOf } from '../http/shapes.ts';
-import { refused } from './errors.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
-import type { ConfigChanges } from './settings.ts';
-import { type CompatibilityLevel, compatibilityLevels } from './types.ts';
 
 /** Null removes a setting. */
 export const configShape = openObject({

@@ -1,12 +1,12 @@
+import { isInvalid, refused } from '#features/common/schemas/errors.ts';
+import { isSubjectName, normalizeSubject } from '#features/common/schemas/subjects.ts';
+import { type Config, modes } from '#features/common/schemas/types.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
-import { isInvalid, refused } from './errors.ts';
 import type { Registry } from './registry.ts';
 import { parseLookupSchema, type SchemaFields, schemaShape } from './request-fields.ts';
 import { subjectOf, versionOf } from './responses.ts';
 import { configOf, configShape } from './settings-fields.ts';
-import { isSubjectName, normalizeSubject } from './subjects.ts';
-import { type Config, modes } from './types.ts';
 
 /** Compatibility levels and modes, global or for a subject; and checks of schemas that are not registered yet. */
 export function settingsRoutes(registry: () => Promise<Registry>): Route[] {

@@ -1,12 +1,12 @@
+import { refused } from '#features/common/schemas/errors.ts';
+import { mergedRules } from '#features/common/schemas/inheritance.ts';
+import { type RuleSet, ruleKinds } from '#features/common/schemas/types.ts';
 import { type Route, withBody } from '../http/route.ts';
 import { integer, listOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
-import { refused } from './errors.ts';
-import { mergedRules } from './inheritance.ts';
 import type { Registry } from './registry.ts';
 import { tagEditsOf, tagsShape } from './request-fields.ts';
 import { described, subjectOf, versionOf } from './responses.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
-import { type RuleSet, ruleKinds } from './types.ts';
 import { withVersionProperty } from './version-property.ts';
 
 const tagRequest = openObject({

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation } from '#engine/security/acl-codes.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** How long a caller's permissions are cached. */
 const freshMs = 10_000;

@@ -1,4 +1,4 @@
-import type { Metadata, SchemaContent } from './types.ts';
+import type { Metadata, SchemaContent } from '#features/common/schemas/types.ts';
 
 /** Some clients and registries store the version number in the metadata. */
 const property = 'confluent:version';

@@ -1,11 +1,11 @@
 import type { Client } from '#client/client.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import { readStored } from '#client/read-stored.ts';
-import { HttpError } from '../http/http-error.ts';
-import { RegistryState } from './state.ts';
-import { decodeRecord, type StoredRecord, textIn } from './stored-records.ts';
-import { globalScope, splitSubject, subjectIn } from './subjects.ts';
-import { problemWarning, type RegistryWarning, schemaTopicProblem } from './topic-check.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import { RegistryState } from '#features/common/schemas/state.ts';
+import { decodeRecord, type StoredRecord, textIn } from '#features/common/schemas/stored-records.ts';
+import { globalScope, splitSubject, subjectIn } from '#features/common/schemas/subjects.ts';
+import { problemWarning, type RegistryWarning, schemaTopicProblem } from '#features/common/schemas/topic-check.ts';
 
 const maxNamedContexts = 10;
 

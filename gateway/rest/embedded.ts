@@ -1,6 +1,6 @@
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordPart } from '#engine/protocol/records/schema-reference.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { readJsonText, writeJson } from '../http/json-text.ts';
 import type { Payloads, SchemaChoice, SchemaType, SchemaVersion } from '../shared/payloads.ts';
 

@@ -1,6 +1,6 @@
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { MissingField } from '../http/shapes.ts';
 
 /** Maps the Kafka errors that a caller can correct to REST proxy codes. */

@@ -8,7 +8,7 @@ import {
   constantOf,
 } from '#engine/security/acl-codes.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** Names of codes in the form of the HTTP API: TRANSACTIONAL_ID for TransactionalId. */
 function table(

@@ -1,5 +1,5 @@
 import type { KnownPartition } from '#client/cluster.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** The offsets of this many partitions still fit in the header or URL that a caller resumes with. */
 const maxPartitions = 1000;

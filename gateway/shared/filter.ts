@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { RawNumber, writeJson } from '../http/json-text.ts';
 
 /**

@@ -5,11 +5,11 @@ import {
   SchemaReference,
   schemaHeaders,
 } from '#engine/protocol/records/schema-reference.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import type { SchemaContent, SchemaType, SchemaVersion } from '#features/common/schemas/types.ts';
 import { withPlainNumbers } from '../http/json-text.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { ParsedSchema } from '../registry/schema-format.ts';
-import type { SchemaContent, SchemaType, SchemaVersion } from '../registry/types.ts';
 
 export type { SchemaType, SchemaVersion };
 

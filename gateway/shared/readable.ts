@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordPart } from '#engine/protocol/records/schema-reference.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { readJsonText } from '../http/json-text.ts';
 import type { Payloads } from './payloads.ts';
 

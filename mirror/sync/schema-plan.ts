@@ -1,11 +1,11 @@
 /** The records that give this cluster's registry the source's schemas, with the same IDs. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { digestKeyOf } from '../../gateway/registry/guid.ts';
-import { Settings } from '../../gateway/registry/settings.ts';
-import type { RegistryState } from '../../gateway/registry/state.ts';
-import type { StoredRecord } from '../../gateway/registry/stored-records.ts';
-import { defaultContext, referredSubject, splitSubject } from '../../gateway/registry/subjects.ts';
-import type { SchemaVersion } from '../../gateway/registry/types.ts';
+import { digestKeyOf } from '#features/common/schemas/guid.ts';
+import { Settings } from '#features/common/schemas/settings.ts';
+import type { RegistryState } from '#features/common/schemas/state.ts';
+import type { StoredRecord } from '#features/common/schemas/stored-records.ts';
+import { defaultContext, referredSubject, splitSubject } from '#features/common/schemas/subjects.ts';
+import type { SchemaVersion } from '#features/common/schemas/types.ts';
 import type { RegistryContent } from './source-schemas.ts';
 
 export interface SchemaPlan {

@@ -3,9 +3,9 @@
  * needs no gateway on this node and can coexist with running ones.
  */
 import { mirrorNameKey } from '#engine/base/mirror.ts';
-import { KafkaSchemaLog } from '../../gateway/registry/schema-log.ts';
-import { RegistryState } from '../../gateway/registry/state.ts';
-import { encodeRecord, type StoredRecord } from '../../gateway/registry/stored-records.ts';
+import { KafkaSchemaLog } from '#features/common/schemas/schema-log.ts';
+import { RegistryState } from '#features/common/schemas/state.ts';
+import { encodeRecord, type StoredRecord } from '#features/common/schemas/stored-records.ts';
 import type { Findings } from './findings.ts';
 import { RegistryClient } from './registry-client.ts';
 import { planSchemas } from './schema-plan.ts';

@@ -1,9 +1,9 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
 import * as shape from '#engine/base/json-shapes.ts';
 import { inParallel } from '#features/common/in-parallel.ts';
-import { decodeRecord } from '../../gateway/registry/stored-records.ts';
-import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '../../gateway/registry/subjects.ts';
-import type { Config, SchemaVersion } from '../../gateway/registry/types.ts';
+import { decodeRecord } from '#features/common/schemas/stored-records.ts';
+import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '#features/common/schemas/subjects.ts';
+import type { Config, SchemaVersion } from '#features/common/schemas/types.ts';
 import type { Findings } from './findings.ts';
 import type { RegistryClient } from './registry-client.ts';
 

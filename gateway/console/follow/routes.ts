@@ -2,7 +2,7 @@ import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { unreadableTopics } from '#client/permitted.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Route, withBody } from '../../http/route.ts';
 import { integer, listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
 import { type DescribedRecord, describedRecord } from '../../shared/readable.ts';

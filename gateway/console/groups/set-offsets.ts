@@ -1,6 +1,6 @@
 import { anyGroupOffsets, setAnyGroupOffsets } from '#client/any-group.ts';
 import type { Client } from '#client/client.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Call } from '../../http/route.ts';
 import { integer, object, optional, type ValueOf } from '../../http/shapes.ts';
 import { chosenPartitions } from '../../shared/chosen-partitions.ts';

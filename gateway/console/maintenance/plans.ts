@@ -1,13 +1,13 @@
 /** Previews operations for the confirmation dialog. */
 import type { Client } from '#client/client.ts';
 import { listReassignments } from '#client/reassignments.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { moveSentence, planJson, shrinkWarnings } from '../../../operations/balance/explain.ts';
 import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { planFor, planSummary } from '../../../operations/balance/once.ts';
 import { type RequestedReplicas, requestedMoves } from '../../../operations/balance/requested.ts';
 import { type MoveFlags, runSettings } from '../../../operations/balance/session.ts';
 import { requireNoHiddenTopics } from '../../../operations/node/drain.ts';
-import { HttpError } from '../../http/http-error.ts';
 
 /** The maximum number of reassignments listed in a response. */
 const maxListed = 1000;

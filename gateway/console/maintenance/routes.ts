@@ -1,6 +1,7 @@
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { mayOnCluster } from '#client/permitted.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { readLease } from '#features/common/lease/status.ts';
 import { balanceOnce, type RunSettings } from '../../../operations/balance/once.ts';
 import { ReassignmentExecutor } from '../../../operations/balance/reassignment-executor.ts';
@@ -10,7 +11,6 @@ import { Surveyor } from '../../../operations/balance/survey.ts';
 import { drainBroker, fillBroker } from '../../../operations/node/drain.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isKnown, isUpIn } from '../../../operations/node/steps.ts';
-import { HttpError } from '../../http/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { integer, listOf, object, optional } from '../../http/shapes.ts';
 import { clientAllowedTo } from '../cluster-access.ts';

@@ -3,7 +3,7 @@ import type { Client } from '#client/client.ts';
 import { describeTopics } from '#client/describe-topics.ts';
 import type { FoundOffset } from '#client/list-offsets.ts';
 import { countUnderReplicated } from '#client/under-replicated.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
 import { allGroups } from '../groups/all-groups.ts';
 import { lagOf, partitionsOf } from '../groups/progress.ts';

@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { withPlainNumbers } from '../../http/json-text.ts';
 import { type AvroRecord, type AvroSchema, type AvroUnion, isNamed, type Primitive } from './schema.ts';
 

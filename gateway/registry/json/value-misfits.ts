@@ -1,6 +1,6 @@
 import { createContext, Script } from 'node:vm';
 import { PatternError } from '#engine/base/java-pattern/nodes.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Dependency, InvalidSchema } from '../schema-format.ts';
 import { Validation } from './check-run.ts';
 import { quickPattern } from './patterns.ts';

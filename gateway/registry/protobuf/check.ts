@@ -1,4 +1,4 @@
-import { refused } from '../errors.ts';
+import { refused } from '#features/common/schemas/errors.ts';
 import { InvalidSchema } from '../schema-format.ts';
 import { Definitions } from './definitions.ts';
 import {

@@ -1,7 +1,7 @@
 import { type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Dependency, Incompatibility, ParsedSchema } from '../schema-format.ts';
 import { check, checkImports } from './check.ts';
 import { compile } from './compile.ts';

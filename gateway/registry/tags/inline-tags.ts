@@ -1,4 +1,4 @@
-import { refused } from '../errors.ts';
+import { refused } from '#features/common/schemas/errors.ts';
 import type { ParsedSchema } from '../schema-format.ts';
 import { taggableAvro } from './avro.ts';
 import type { Entity, SchemaTags, TagEdits } from './entity.ts';

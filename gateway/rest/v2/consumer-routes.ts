@@ -1,9 +1,9 @@
 import type { TopicPartition } from '#client/cluster.ts';
 import { groupOffsets } from '#client/groups.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
-import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { integer, listOf, object, optional, text, time } from '../../http/shapes.ts';

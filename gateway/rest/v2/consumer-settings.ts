@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { object, optional, scalar, text, type ValueOf } from '../../http/shapes.ts';
 import { embeddedFormats } from '../embedded.ts';
 import type { ConsumerSettings } from './consumers.ts';

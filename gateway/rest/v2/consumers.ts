@@ -5,10 +5,10 @@ import type { CommittedOffset } from '#client/group-member.ts';
 import type { OffsetSpec } from '#client/list-offsets.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { NamePattern, ReaderSettings, RecordReader } from '#client/reader.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
 import { isWithinShare } from '../../http/fair-share.ts';
-import { HttpError } from '../../http/http-error.ts';
 import type { EmbeddedFormat } from '../embedded.ts';
 
 export interface ConsumerSettings {

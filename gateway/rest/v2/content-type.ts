@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type EmbeddedFormat, embeddedFormats } from '../embedded.ts';
 
 export const restContentType = 'application/vnd.kafka.v2+json';

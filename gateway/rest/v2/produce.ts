@@ -1,8 +1,8 @@
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { Producer, ProducerRecord } from '#client/producer.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
-import { HttpError } from '../../http/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply } from '../../http/route.ts';
 import { anything, int32, integer, listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';

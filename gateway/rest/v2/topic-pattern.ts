@@ -1,6 +1,6 @@
 import { RE2JS, RE2JSSyntaxException } from 're2js';
 import type { NamePattern } from '#client/reader.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 
 /** Compiles a pattern for whole topic names, which matches in linear time. Throws HttpError. */
 export function compileTopicPattern(text: string): NamePattern {

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import type { KnownPartition, KnownTopic } from '#client/cluster.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import type { Producer } from '#client/producer.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Call, type Route, withBody } from '../../http/route.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { embeddedFormats, maxProduceBytes } from '../embedded.ts';

@@ -2,7 +2,7 @@ import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { wildcard } from '#engine/security/acl-codes.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
 import { listOf, object, optional, text, type ValueOf } from '../../http/shapes.ts';
 import { aclNames, codeOfName, namedAcl } from '../../shared/acl-names.ts';

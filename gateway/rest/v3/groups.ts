@@ -10,7 +10,7 @@ import {
 } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Route } from '../../http/route.ts';
 import { assignedMembers } from '../../shared/assigned-members.ts';
 import type { RestServices } from '../v2/topics.ts';

@@ -1,6 +1,6 @@
 import type { KnownPartition } from '#client/cluster.ts';
 import { listReassignments, type OngoingReassignment } from '#client/reassignments.ts';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Route } from '../../http/route.ts';
 import { offsetRangeOf } from '../ends.ts';
 import type { RestServices } from '../v2/topics.ts';

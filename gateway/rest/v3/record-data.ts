@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { anything, int32, listOf, object, oneOf, optional, type Shape, text, type ValueOf } from '../../http/shapes.ts';
 import type { Payloads, SchemaType, SchemaVersion } from '../../shared/payloads.ts';

@@ -1,7 +1,7 @@
 import type { Delivery } from '#client/partition-accumulator.ts';
 import type { Producer } from '#client/producer.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { Caller } from '../../http/caller.ts';
-import { HttpError } from '../../http/http-error.ts';
 import { jsonObjects } from '../../http/json-stream.ts';
 import { readJsonText, writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';

@@ -3,7 +3,7 @@ import type { KnownTopic } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { Call } from '../../http/route.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { Links } from './resources.ts';

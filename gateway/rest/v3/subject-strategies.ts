@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { SchemaType } from '../../shared/payloads.ts';
 
 /** Whether a subject is named after the topic, the record type, or both. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { compileValidator } from '../../../gateway/payload-checks/compile.ts';
 import { parseAvro } from '../../../gateway/registry/avro/format.ts';
 import { parseProtobuf } from '../../../gateway/registry/protobuf/format.ts';
 import type { Dependency } from '../../../gateway/registry/schema-format.ts';
-import type { SchemaType } from '../../../gateway/registry/types.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { AvroSchemas } from './avro-schemas.ts';
 

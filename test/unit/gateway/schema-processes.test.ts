@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { HttpError } from '../../../gateway/http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { SchemaTask } from '../../../gateway/registry/schema-tasks.ts';
 import { SchemaProcesses } from '../../../gateway/schema-processes.ts';
 import '../../support/nodes/no-cloud-credentials.ts';

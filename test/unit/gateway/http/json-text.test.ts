@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import { RawNumber, readJsonText, withPlainNumbers, writeJson } from '../../../../gateway/http/json-text.ts';
 
 test('numbers keep their original text', () => {

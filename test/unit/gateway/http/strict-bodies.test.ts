@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HttpError } from '#features/common/http-error.ts';
 import { backupSettings } from '../../../../gateway/console/backups.ts';
 import { TopicHistory } from '../../../../gateway/console/history/topic-history.ts';
 import { MaintenanceRuns } from '../../../../gateway/console/maintenance/runs.ts';
 import { consoleRoutes } from '../../../../gateway/console/routes.ts';
 import { makeApplication } from '../../../../gateway/http/application.ts';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
 import type { Route } from '../../../../gateway/http/route.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { routesV2, routesV3 } from '../../../../gateway/rest/routes.ts';

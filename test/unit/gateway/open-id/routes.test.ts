@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HttpError } from '#features/common/http-error.ts';
 import { makeApplication } from '../../../../gateway/http/application.ts';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { openIdRoutes } from '../../../../gateway/open-id/routes.ts';
 import type { OpenIdSessions } from '../../../../gateway/open-id/sessions.ts';
 

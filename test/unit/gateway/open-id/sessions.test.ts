@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
 import type { LoginChecks, OpenIdTokens } from '../../../../gateway/open-id/provider.ts';
 import { OpenIdSessions } from '../../../../gateway/open-id/sessions.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { parseAvro } from '../../../../gateway/registry/avro/format.ts';
 import { InvalidSchema } from '../../../../gateway/registry/schema-format.ts';
-import type { SchemaType } from '../../../../gateway/registry/types.ts';
 import { registryWith } from './memory-registry.ts';
 
 const record = (...fields: string[]) => `{"type":"record","name":"R","fields":[${fields.join()}]}`;

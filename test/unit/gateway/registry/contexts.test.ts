@@ -1,7 +1,7 @@
 /** Alternative subject names: contexts in the registry URL, and aliases. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { decodeRecord, encodeRecord, type StoredRecord } from '../../../../gateway/registry/stored-records.ts';
+import { decodeRecord, encodeRecord, type StoredRecord } from '#features/common/schemas/stored-records.ts';
 import { registryOverHttp } from './memory-registry.ts';
 
 let { registry, ask, codeOf } = registryOverHttp();

@@ -1,12 +1,12 @@
 /** Small schemas that could cause unbounded work or an internal server error. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
+import { HttpError } from '#features/common/http-error.ts';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { incompatibilities } from '../../../../gateway/registry/compatibility.ts';
 import { registrationOf, schemaShape } from '../../../../gateway/registry/request-fields.ts';
 import { type ParsedSchema, StepBudget, TooManySteps } from '../../../../gateway/registry/schema-format.ts';
 import { SchemaReader } from '../../../../gateway/registry/schema-reader.ts';
-import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
 const reader = new SchemaReader();
 /** A tenth of the registry's limit. */

@@ -1,7 +1,7 @@
 /** Expensive schemas are parsed and compared in another process, while the registry keeps serving. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SchemaType } from '../../../../gateway/registry/types.ts';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { elsewhere, registryWith } from './memory-registry.ts';
 
 const names = (count: number) => Array.from({ length: count }, (_, index) => `field_${index}`);

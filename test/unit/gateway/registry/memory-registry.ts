@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
+import type { SchemaLog } from '#features/common/schemas/decision.ts';
+import { RegistryState } from '#features/common/schemas/state.ts';
+import type { SchemaType } from '#features/common/schemas/types.ts';
 import { makeApplication } from '../../../../gateway/http/application.ts';
-import type { SchemaLog } from '../../../../gateway/registry/decision.ts';
 import { Registry } from '../../../../gateway/registry/registry.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { outcomeOf } from '../../../../gateway/registry/schema-outcome.ts';
 import type { SchemaTask } from '../../../../gateway/registry/schema-tasks.ts';
 import type { OffloadTask } from '../../../../gateway/registry/schemas.ts';
-import { RegistryState } from '../../../../gateway/registry/state.ts';
-import type { SchemaType } from '../../../../gateway/registry/types.ts';
 
 /** An in-memory registry. `longTasks` records the tasks that it offloaded. */
 export function registryWith(longWork: OffloadTask = elsewhere) {

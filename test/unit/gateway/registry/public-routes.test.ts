@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HttpError } from '#features/common/http-error.ts';
 import { makeApplication, openAccess } from '../../../../gateway/http/application.ts';
-import { HttpError } from '../../../../gateway/http/http-error.ts';
 import { registryRoutes } from '../../../../gateway/registry/routes.ts';
 import { registryWith } from './memory-registry.ts';
 

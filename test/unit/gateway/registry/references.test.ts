@@ -1,8 +1,8 @@
 /** Schemas with references are found in any form, and referenced schemas are kept while records may need them. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
+import type { Reference, SchemaContent } from '#features/common/schemas/types.ts';
 import type { Registry } from '../../../../gateway/registry/registry.ts';
-import type { Reference, SchemaContent } from '../../../../gateway/registry/types.ts';
 import { registryWith } from './memory-registry.ts';
 
 const isReferenced = { code: 42206 };

@@ -1,9 +1,9 @@
 /** Metadata and rules of a schema stay with its subject when clients register the schema without them. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
+import type { Config } from '#features/common/schemas/types.ts';
 import type { Registry } from '../../../../gateway/registry/registry.ts';
 import { registrationOf, schemaShape } from '../../../../gateway/registry/request-fields.ts';
-import type { Config } from '../../../../gateway/registry/types.ts';
 import { Payloads } from '../../../../gateway/shared/payloads.ts';
 import { registryWith } from './memory-registry.ts';
 

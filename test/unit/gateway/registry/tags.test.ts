@@ -1,8 +1,8 @@
 /** Inline tags of records and fields: edited, copied to new versions, and listed. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
+import type { Metadata, RuleSet } from '#features/common/schemas/types.ts';
 import type { SchemaTags } from '../../../../gateway/registry/tags/entity.ts';
-import type { Metadata, RuleSet } from '../../../../gateway/registry/types.ts';
 import { registryOverHttp, registryWith } from './memory-registry.ts';
 
 let { ask, codeOf } = registryOverHttp();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { HttpError } from '../../../../gateway/http/http-error.ts';
+import type { HttpError } from '#features/common/http-error.ts';
 import { object, text } from '../../../../gateway/http/shapes.ts';
 import { bytesOfBase64 } from '../../../../gateway/rest/embedded.ts';
 import { errorOf, errorOfV3 } from '../../../../gateway/rest/errors.ts';

@@ -8,7 +8,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '../http-error.ts';
 import type { Decision, SchemaLog } from './decision.ts';
 import { FailbackWatch } from './failback-watch.ts';
 import { LegacyKeys } from './legacy-keys.ts';

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '../http-error.ts';
 
 /** The registry's errors, with the codes and messages that clients expect. */
 export const refused = {

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '../http-error.ts';
 import { type Metadata, type Rule, type RuleSet, ruleKinds } from './types.ts';
 
 type Check = (value: unknown) => boolean;

@@ -1,4 +1,5 @@
 /** The desired cluster state, independent of the file format. */
+
 import type { EntityNames } from '#client/quotas.ts';
 import { type AclContent, contentOf } from '#engine/metadata/acls.ts';
 import {
@@ -11,6 +12,7 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
+import { entityName } from '#features/common/text/entity-name.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
 import { CommandError } from '../../kit/command-error.ts';
 import type { Field } from './field.ts';
@@ -18,9 +20,6 @@ import type { Secret } from './secrets.ts';
 
 /** Lists of principals and topics expand to their cross product. */
 const maxAcls = 1_000_000;
-
-/** The default entity's name in Apache Kafka's commands. */
-export const defaultName = '<default>';
 
 export type Kind = 'topics' | 'brokers' | 'mirrors' | 'groups' | 'schemas' | 'quotas' | 'users' | 'acls';
 export type GivenSettings = ReadonlyMap<string, string | Secret>;
@@ -136,12 +135,4 @@ export class DesiredState {
     this.kinds.add('quotas');
     this.quotas.declare(entityName(quota.entity), quota, at);
   }
-}
-
-/** For example `client-id "shop", user "alice"`; no two entities have the same name. */
-export function entityName(entity: EntityNames): string {
-  return Object.keys(entity)
-    .sort()
-    .map((type) => `${type} ${entity[type] === null ? defaultName : JSON.stringify(entity[type])}`)
-    .join(', ');
 }

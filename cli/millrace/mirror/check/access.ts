@@ -5,9 +5,9 @@ import { allQuotas } from '#client/quotas.ts';
 import { describeCredentials } from '#client/scram-credentials.ts';
 import { everyUser } from '#engine/security/acl-codes.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { entityName } from '#features/common/text/entity-name.ts';
 import { groupSelection } from '../../../../mirror/sync/selection.ts';
 import { sourceGaps } from '../../../../operations/mirror/source-gaps.ts';
-import { entityName } from '../../declare/desired-state.ts';
 import { type CheckFinding, type DryRun, finding, findingIfAny } from './findings.ts';
 
 export async function* checkGroups({ own, source, options }: DryRun): AsyncIterable<CheckFinding> {

@@ -6,9 +6,9 @@
  *     await using worker = mails.work((job) => send(job.data), { concurrency: 20 });
  */
 import './node-version.ts';
-import { clientSettings } from '#cli/kit/connect.ts';
 import { type Client, connect } from '#client/client.ts';
 import { ignoredKeys } from '#client/client-properties.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { checkNames, requireKnownNames } from './check-options.ts';
 import type { JobQueue, JobQueueOptions } from './job-types.ts';
 import { deliveryTimeoutKey, TopicQueue } from './jobs/topic-queue.ts';

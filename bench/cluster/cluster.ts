@@ -1,8 +1,8 @@
 /** A cluster of three combined broker and controller nodes. Millrace and the peer use the same properties. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterShape } from '#cli/millrace/cluster/layout.ts';
-import { type PreparedNode, prepareCluster } from '#cli/millrace/cluster/prepare.ts';
+import type { ClusterShape } from '#features/common/local-cluster/layout.ts';
+import { type PreparedNode, prepareCluster } from '#features/common/local-cluster/prepare.ts';
 import { ClusterClient } from '#test/support/clients/cluster-client.ts';
 import { freeRange } from '#test/support/nodes/free-port.ts';
 import type { Options } from '../options.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
-import { bootstrapServers } from '#cli/millrace/cluster/layout.ts';
+import { bootstrapServers } from '#features/common/local-cluster/layout.ts';
 import { endWithUs } from '../children.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
 import type { Options } from '../options.ts';

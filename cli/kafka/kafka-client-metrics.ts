@@ -7,13 +7,13 @@ import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
+import { CommandError, SettingsError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError, SettingsError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
-import { linePrinter } from '../kit/print-line.ts';
 
 const program: OptionProgram = {
   summary: 'Show and change which metrics clients are asked to send.',

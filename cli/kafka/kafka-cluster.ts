@@ -4,15 +4,15 @@ import type { Client } from '#client/client.ts';
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { Servers } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import { apiVersionsText } from '../kit/api-versions-text.ts';
 import { type Argument, type Arguments, type Program, parseProgram, type Subcommand } from '../kit/argument-parser.ts';
 import { unregisterController } from '../kit/change-voters.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import type { Servers } from '../kit/connect.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
 import { describeCluster } from '../kit/describe-cluster.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { withClient } from '../kit/with-client.ts';
 
 const connectionArguments: readonly Argument[] = [

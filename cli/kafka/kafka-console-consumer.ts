@@ -2,12 +2,13 @@
 import type { Client } from '#client/client.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { ReaderSettings } from '#client/reader.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
+import type { Streams } from '#features/common/streams.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
-import type { Command, Streams } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
+import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import type { Formatter } from './console-consumer/default-formatter.ts';

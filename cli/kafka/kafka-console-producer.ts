@@ -1,11 +1,12 @@
 /** `bin/kafka-console-producer.sh`: writes the lines of standard input to a topic. */
 import type { ProducerRecord } from '#client/producer.ts';
-import type { Command, Streams } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
+import type { Streams } from '#features/common/streams.ts';
+import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { LineSplitter } from '../kit/line-splitter.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { recordOf } from './console-producer/line-reader.ts';
 import { parseProducerOptions } from './console-producer/options.ts';

@@ -1,10 +1,10 @@
 /** `bin/kafka-consumer-groups.sh`: lists, describes and deletes consumer groups, and changes their offsets. */
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
-import { type Output, outputTo } from '../kit/print-line.ts';
 import { deleteGroups, deleteOffsets } from './consumer-groups/delete.ts';
 import { describeGroups } from './consumer-groups/describe.ts';
 import { failureText, GroupCommandFailure } from './consumer-groups/failure.ts';

@@ -1,10 +1,10 @@
 /** `bin/kafka-consumer-perf-test.sh`: measures how fast records can be read from topics. */
 import type { RecordReader } from '#client/reader.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type ConsumerPerfOptions, parseConsumerPerfOptions } from './consumer-perf/options.ts';
 import { header, PerfReport } from './consumer-perf/progress.ts';

@@ -5,14 +5,14 @@ import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter, type PrintLine } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
-import { linePrinter, type PrintLine } from '../kit/print-line.ts';
 
 const program: OptionProgram = {
   summary:

@@ -2,8 +2,8 @@
 
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { PartitionOffset } from '#client/delete-records.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { duplicatesOf } from '../kit/duplicates-of.ts';
 import { thrownText } from '../kit/exception-text.ts';

@@ -3,14 +3,14 @@ import { randomBytes } from 'node:crypto';
 import type { Client } from '#client/client.ts';
 import type { ProducerRecord } from '#client/producer.ts';
 import type { RecordReader } from '#client/reader.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clientSettings, connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { clientSettings, connectTo } from '../kit/connect.ts';
 import { doubleText } from '../kit/double-text.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { Latencies } from '../kit/latencies.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
 
 const readTimeoutMs = 60_000;

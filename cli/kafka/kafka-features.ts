@@ -1,11 +1,12 @@
 /** `bin/kafka-features.sh`: shows the feature levels of a cluster, and changes them. */
 import { featureRow } from '#engine/protocol/features.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { linePrinter } from '#features/common/print-line.ts';
+import { featureDependencies, parseFeatureLevel, versionMapping } from '#features/common/storage/feature-levels.ts';
 import { type Argument, type Arguments, type Parsed, type Program, parseProgram } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError, UsageError } from '../kit/command-error.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
-import { linePrinter } from '../kit/print-line.ts';
-import { featureDependencies, parseFeatureLevel, versionMapping } from '../kit/storage/feature-levels.ts';
+import { UsageError } from '../kit/usage-error.ts';
 import { withClient } from '../kit/with-client.ts';
 import { featureLines } from './features/describe-features.ts';
 import { newLevels, updateFeatures } from './features/update-features.ts';

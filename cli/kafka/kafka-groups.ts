@@ -1,8 +1,8 @@
 /** `bin/kafka-groups.sh`: lists groups of all types. */
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';

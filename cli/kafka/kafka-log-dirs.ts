@@ -3,8 +3,8 @@
 import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { exceptionClass } from '../kit/exception-text.ts';
 import { requireOptions } from '../kit/option-parser.ts';

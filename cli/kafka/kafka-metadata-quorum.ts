@@ -1,11 +1,12 @@
 /** `bin/kafka-metadata-quorum.sh`: describes the controller quorum, and adds and removes voters. */
+
+import { CommandError } from '#features/common/command-error.ts';
+import { linePrinter } from '#features/common/print-line.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
 import { addController, removeController } from '../kit/change-voters.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
 import { bootstrapServer, serversOf } from '../kit/connection-options.ts';
-import { linePrinter } from '../kit/print-line.ts';
-import { readPropertiesFile } from '../kit/properties-file.ts';
 import { withClient } from '../kit/with-client.ts';
 import { replicationText, statusText } from './metadata-quorum/describe-quorum.ts';
 

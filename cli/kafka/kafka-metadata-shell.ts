@@ -1,7 +1,8 @@
 /** `bin/kafka-metadata-shell.sh`: browses the cluster metadata in a log or snapshot. */
+
+import { CommandError } from '#features/common/command-error.ts';
 import { type Argument, parseArguments } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
 import { kafkaVersion } from '../kit/option-program.ts';
 import { TextOutput } from '../kit/text-output.ts';
 import { imageTree } from './metadata-shell/image-tree.ts';

@@ -1,10 +1,10 @@
 /** `bin/kafka-producer-perf-test.sh`: measures how fast records can be written to a topic. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Producer } from '#client/producer.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type PerfOptions, parsePerfOptions } from './producer-perf/options.ts';
 import { Report } from './producer-perf/report.ts';

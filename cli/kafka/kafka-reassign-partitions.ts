@@ -2,9 +2,9 @@
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { listReassignments } from '#client/reassignments.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { readTextFile } from '../kit/json-fields.ts';

@@ -2,8 +2,8 @@
 import type { Client } from '#client/client.ts';
 import type { OffsetSpec } from '#client/list-offsets.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
 import { namePattern } from '../kit/name-pattern.ts';
 import { type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';

@@ -1,9 +1,9 @@
 /** `bin/kafka-server-stop.sh`: stops nodes of this installation. */
 import { parseArgs } from 'node:util';
 import type { Command } from '../kit/command.ts';
-import { UsageError } from '../kit/command-error.ts';
 import type { NodeFilter } from '../kit/server/running-nodes.ts';
 import { stopNodes } from '../kit/server/stop-nodes.ts';
+import { UsageError } from '../kit/usage-error.ts';
 
 const usage = 'usage: kafka-server-stop.sh [--node-id ID] [--process-role broker|controller]';
 

@@ -1,10 +1,10 @@
 /** `bin/kafka-share-consumer-perf-test.sh`: measures how fast a share group reads and accepts records. */
 import type { ShareConsumer } from '#client/share/consumer.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { dateText } from './consumer-perf/date-text.ts';
 import { decimal, megabyte, metricsTable } from './consumer-perf/progress.ts';

@@ -1,13 +1,13 @@
 /** `bin/kafka-storage.sh`, with the commands, flags, texts and exit statuses of Apache Kafka's tool. */
 import { SystemRandom } from '#engine/io/random.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
+import { linePrinter } from '#features/common/print-line.ts';
+import { readBrokerConfig } from '#features/common/properties-file.ts';
+import { featureDependencies, parseFeatureLevel, versionMapping } from '#features/common/storage/feature-levels.ts';
+import { format } from '#features/common/storage/format.ts';
+import { planFormat } from '#features/common/storage/format-plan.ts';
 import type { Command } from '../kit/command.ts';
-import { linePrinter } from '../kit/print-line.ts';
-import { readBrokerConfig } from '../kit/properties-file.ts';
-import { parseStorageArguments } from '../kit/storage/arguments.ts';
-import { featureDependencies, parseFeatureLevel, versionMapping } from '../kit/storage/feature-levels.ts';
-import { format } from '../kit/storage/format.ts';
-import { planFormat } from '../kit/storage/format-plan.ts';
+import { parseStorageArguments } from '../kit/storage-arguments.ts';
 import { storageInfo } from './storage/info.ts';
 
 export const run: Command = async (parameters, { stdout }) => {

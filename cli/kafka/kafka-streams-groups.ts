@@ -1,11 +1,11 @@
 /** `bin/kafka-streams-groups.sh`: lists, describes and deletes streams groups, and changes their offsets. */
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { type Output, outputTo } from '../kit/print-line.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import { groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { deleteStreamsGroups } from './streams-groups/delete.ts';

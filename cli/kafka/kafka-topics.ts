@@ -1,11 +1,11 @@
 /** `bin/kafka-topics.sh`: creates, deletes, describes and lists topics. */
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import { CommandError, SettingsError } from '#features/common/command-error.ts';
+import { connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError, SettingsError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
 import { describe } from './topics/describe.ts';
 import { matchingTopics } from './topics/matching-topics.ts';

@@ -5,6 +5,8 @@ import type { Client } from '#client/client.ts';
 import type { KafkaError } from '#client/errors.ts';
 import { defaultSettings } from '#client/settings.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { clientSettings } from '#features/common/connect.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { abort } from '#features/common/transactions/abort.ts';
 import {
   coordinatorOfTransaction,
@@ -16,9 +18,7 @@ import { explain } from '#features/common/transactions/explain.ts';
 import { findHanging, type Search } from '#features/common/transactions/find-hanging.ts';
 import { type Argument, type Arguments, type Program, parseProgram } from '../kit/argument-parser.ts';
 import type { Command } from '../kit/command.ts';
-import { clientSettings } from '../kit/connect.ts';
 import { bootstrapServer, commandConfig, serversOf } from '../kit/connection-options.ts';
-import { readPropertiesFile } from '../kit/properties-file.ts';
 import { withClient } from '../kit/with-client.ts';
 import { parseAbortSpec, parseSearch } from './transactions/arguments.ts';
 import { integerArgument, longArgument } from './transactions/numbers.ts';

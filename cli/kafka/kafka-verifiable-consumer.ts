@@ -2,13 +2,13 @@
 import { partitionName } from '#client/call-leaders.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordReader } from '#client/reader.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clientSettings, connectTo } from '#features/common/connect.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
-import { CommandError } from '../kit/command-error.ts';
-import { clientSettings, connectTo } from '../kit/connect.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { linePrinter } from '../kit/print-line.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';

@@ -3,8 +3,8 @@
  * subcommands, `-h`, required arguments, and errors that begin with the usage.
  */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { TextRequested, UsageError } from './command-error.ts';
 import { kafkaVersion } from './option-program.ts';
+import { TextRequested, UsageError } from './usage-error.ts';
 
 export interface Argument {
   /** Without dashes. */

@@ -1,4 +1,4 @@
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 const address = /^(?:\[[0-9a-f:.%\w]+\]|[^:[\]/,\s]+):\d{1,5}$/i;
 

@@ -8,7 +8,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { isUuid } from '#engine/protocol/uuid.ts';
 import { decodeMetaProperties, MetaPropertiesError, metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { endpointText } from './endpoint-text.ts';
 
 const timeoutMs = 60_000;

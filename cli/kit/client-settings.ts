@@ -6,7 +6,7 @@ import type { ProducerSettings } from '#client/producer.ts';
 import type { ReaderSettings } from '#client/reader.ts';
 import type { ShareConsumerSettings } from '#client/share/consumer.ts';
 import type { compressionCodec } from '#engine/base/codec.ts';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { durationMs } from './duration.ts';
 import { booleanProperty, choiceProperty, integerProperty, type PropertyValues } from './property-values.ts';
 

@@ -1,11 +1,4 @@
-import type { Readable, Writable } from 'node:stream';
-
-/** Where a command reads and writes: the process's own streams, or those of a test. */
-export interface Streams {
-  readonly stdin: Readable;
-  readonly stdout: Writable;
-  readonly stderr: Writable;
-}
+import type { Streams } from '#features/common/streams.ts';
 
 /** Runs a command and returns its exit status. Throws CommandError for user-facing errors. */
 export type Command = (parameters: readonly string[], streams: Streams) => Promise<number>;

@@ -1,5 +1,5 @@
 /** Connection options, shared by both command-line parsers. */
-import type { Servers } from './connect.ts';
+import type { Servers } from '#features/common/connect.ts';
 
 export const bootstrapServer = {
   name: 'bootstrap-server',

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
-import type { Servers } from './connect.ts';
+import type { Servers } from '#features/common/connect.ts';
 
 /** The DescribeCluster endpoint types (KIP-919). */
 const endpointType = { brokers: 1, controllers: 2 } as const;

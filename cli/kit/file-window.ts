@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 const pieceBytes = 1_048_576;
 

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { LineSplitter } from './line-splitter.ts';
 
 /** The UTF-8 byte order mark that some editors write, as latin1. */

@@ -1,4 +1,4 @@
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 const form = /^(\d+)-(\d+)-(\d+)T(\d+):(\d+):(\d+)\.(\d+)(Z|[+-]\d{2}(?::?\d{2})?)/;
 const zone = /(Z|[+-]\d{2}(:?\d{2})?)$/;

@@ -1,6 +1,6 @@
 /** Reads the commands' JSON input files, and rejects missing or mistyped fields with Apache Kafka's messages. */
 import { readFileSync } from 'node:fs';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 export class JsonFields {
   private readonly fields: Readonly<Record<string, unknown>>;

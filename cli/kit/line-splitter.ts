@@ -1,4 +1,4 @@
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** Longer lines are rejected, since no broker accepts a record this large. */
 const maxLineBytes = 256 * 1024 * 1024;

@@ -2,7 +2,7 @@ import type { NamePattern } from '#client/reader.ts';
 import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '#engine/base/java-pattern/nodes.ts';
 import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /**
  * Compiles a Java regular expression that must match the whole topic name, as in Apache Kafka's consumers. Throws

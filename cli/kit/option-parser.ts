@@ -2,7 +2,7 @@
  * Parses the option syntax of most Apache Kafka commands: `--name value`, `--name=value`, unique prefixes, and one dash
  * instead of two. The error messages match theirs.
  */
-import { CommandError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 export interface Option {
   /** Without dashes. A name of one letter may be combined with others: `-ab`. */

@@ -1,6 +1,8 @@
 /** Handles `--help`, `--version` and usage errors for the commands that use `option-parser.ts`. */
-import { CommandError, TextRequested } from './command-error.ts';
+
+import { CommandError } from '#features/common/command-error.ts';
 import { type Option, OptionError, optionsHelp, type ParsedOptions, parseOptions } from './option-parser.ts';
+import { TextRequested } from './usage-error.ts';
 
 /** The release of Apache Kafka whose commands ours match; `--version` prints it. */
 export const kafkaVersion = '4.4.0';

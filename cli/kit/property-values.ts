@@ -1,6 +1,6 @@
 /** Parses the property values of Apache Kafka's clients, with the same error messages. */
-import { CommandError } from './command-error.ts';
-import { readPropertiesFile } from './properties-file.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 
 export type PropertyValues = ReadonlyMap<string, string>;
 

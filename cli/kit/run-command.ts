@@ -1,6 +1,8 @@
 import type { Writable } from 'node:stream';
-import type { Command, Streams } from './command.ts';
-import { CommandError, TextRequested, UsageError } from './command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { Streams } from '#features/common/streams.ts';
+import type { Command } from './command.ts';
+import { TextRequested, UsageError } from './usage-error.ts';
 
 /** Runs a command to its end and returns its exit status: 1 if it throws CommandError, 0 if TextRequested. */
 export async function runCommand(command: Command, parameters: readonly string[], streams: Streams): Promise<number> {

@@ -1,8 +1,8 @@
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
 import { batchMagic, batchSizeBytes, magicV2 } from '#engine/protocol/records/batch-view.ts';
 import { oldBatchLayout, storedCrc, storedSum, uncheckedBytes } from '#engine/protocol/records/old-batches.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { checksum } from '#native/checksum.ts';
-import { CommandError } from './command-error.ts';
 import type { FileWindow } from './file-window.ts';
 
 /** Larger batches are inspected without being loaded. Kafka's default limit is a megabyte. */

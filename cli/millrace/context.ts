@@ -1,11 +1,12 @@
-import { stripVTControlCharacters, styleText } from 'node:util';
+import { styleText } from 'node:util';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { PatternEffortError } from '#engine/base/java-pattern/run.ts';
-import type { Streams } from '../kit/command.ts';
-import { CommandError, SettingsError } from '../kit/command-error.ts';
-import { connectTo } from '../kit/connect.ts';
+import { CommandError, SettingsError } from '#features/common/command-error.ts';
+import { connectTo, waitMsFor } from '#features/common/connect.ts';
+import type { Streams } from '#features/common/streams.ts';
+import { printable } from '#features/common/text/printable.ts';
 
 export type Cell = string | number | boolean | null;
 export type Row = Readonly<Record<string, Cell | readonly Cell[]>>;
@@ -18,12 +19,6 @@ export interface CommonOptions {
   readonly commandConfig?: string;
   readonly format: 'table' | 'json';
 }
-
-/**
- * How long to wait for a broker at a terminal: short enough to fail quickly, but long enough for a node to start.
- * Scripts wait for the full call timeout.
- */
-const waitAtTerminalMs = 10_000;
 
 type Style = Parameters<typeof styleText>[0];
 
@@ -88,12 +83,6 @@ export class Context {
   }
 }
 
-/** How long to wait for a broker. Returns undefined if the client's call timeout applies. */
-export function waitMsFor(seconds: number | undefined, stderr: object): number | undefined {
-  if (seconds !== undefined) return Math.round(1000 * seconds);
-  return 'isTTY' in stderr && stderr.isTTY === true ? waitAtTerminalMs : undefined;
-}
-
 function adviceFor(server: string): string {
   return (
     `\`millrace doctor ${server}\` diagnoses the cause; \`millrace\` starts a broker, and --server selects ` +
@@ -136,19 +125,6 @@ function tableLines(rows: readonly Row[]): string[] {
 export function cellText(cell: Row[string] | undefined): string {
   if (cell === null || cell === undefined) return '-';
   return printable(Array.isArray(cell) ? cell.join(',') : String(cell));
-}
-
-/** Removes control characters, which would let user-supplied names move the cursor. */
-export function printable(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is removed
-  return stripVTControlCharacters(text).replace(/[\u0000-\u001f\u007f-\u009f]/g, '\u{fffd}');
-}
-
-/** `key=value`, as `--config` and `--header` take it. Throws CommandError. */
-export function keyAndValue(text: string): [string, string] {
-  const at = text.indexOf('=');
-  if (at < 1) throw new CommandError(`"${text}" is not of the form key=value`);
-  return [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** Collects the values of a repeatable option. */

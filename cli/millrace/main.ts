@@ -1,6 +1,7 @@
 /** `millrace COMMAND`: the interactive CLI. Apache Kafka's commands are provided separately, for scripts. */
 import { Command as Commander, CommanderError, Option } from 'commander';
 import { buildCommit } from '#engine/io/build-commit.ts';
+import { durationIn } from '#features/common/text/units.ts';
 import manifest from '#package.json' with { type: 'json' };
 import type { Command } from '../kit/command.ts';
 import { addBackup } from './commands/backup.ts';
@@ -28,7 +29,6 @@ import { addStatus } from './commands/status.ts';
 import { addTop } from './commands/top.ts';
 import { addTopic } from './commands/topic.ts';
 import { Context } from './context.ts';
-import { durationIn } from './units.ts';
 
 export const run: Command = async (parameters, streams) => {
   const context = new Context(streams);

@@ -2,3 +2,6 @@
 export class CommandError extends Error {
   override readonly name = 'CommandError';
 }
+
+/** Invalid settings, detected before the command has done anything. */
+export class SettingsError extends CommandError {}

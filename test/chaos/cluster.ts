@@ -1,8 +1,8 @@
 /** A cluster of real processes, with a proxy on every link between two nodes. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocalNode } from '#cli/millrace/cluster/layout.ts';
-import { prepareCluster } from '#cli/millrace/cluster/prepare.ts';
+import type { LocalNode } from '#features/common/local-cluster/layout.ts';
+import { prepareCluster } from '#features/common/local-cluster/prepare.ts';
 import { apacheKafkaClasspath, javaFlags } from '../support/apache/apache-kafka.ts';
 import { freeRange } from '../support/nodes/free-port.ts';
 import { NodeProcess, type Program } from './node-process.ts';

@@ -1,7 +1,7 @@
 /** One node of a cluster under test, across restarts. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import type { LocalNode } from '#cli/millrace/cluster/layout.ts';
+import type { LocalNode } from '#features/common/local-cluster/layout.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';
 
 export type Program = 'millrace' | 'apache';

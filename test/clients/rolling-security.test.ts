@@ -6,10 +6,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clientSettings } from '#cli/kit/connect.ts';
-import { formatNode } from '#cli/millrace/cluster/prepare.ts';
 import { type Client, connect } from '#client/client.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
+import { clientSettings } from '#features/common/connect.ts';
+import { formatNode } from '#features/common/storage/format-node.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { Millrace, propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
@@ -79,7 +79,7 @@ class RollingCluster {
       this.#properties.set(id, properties);
       const file = join(this.#home, `format-${id}`);
       writeFileSync(file, propertiesText(properties));
-      await formatNode(file, clusterId, ['--initial-controllers', voters.join(',')]);
+      await formatNode(file, clusterId, { initialControllers: voters.join(',') });
     }
     await Promise.all(hosts.map((id) => this.#start(id)));
   }

@@ -9,7 +9,7 @@ import {
   operationsOn,
   wildcard,
 } from '#engine/security/acl-codes.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { bootstrapServer, commandConfig } from '../../kit/connection-options.ts';
 import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, requireOneAction } from '../../kit/option-program.ts';

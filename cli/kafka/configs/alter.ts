@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import { addressQuotaNames, quotaNames } from '#client/quotas.ts';
+import { readPropertiesAsWritten } from '#features/common/properties-file.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import { readPropertiesAsWritten } from '../../kit/properties-file.ts';
 import { changeCredentials, mechanismNames } from './credentials.ts';
 import { type Changes, type Entity, parseConfigs, type Task } from './options.ts';
 import { alterQuotas } from './quotas.ts';

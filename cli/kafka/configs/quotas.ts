@@ -4,7 +4,7 @@ import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { EntryData } from '#engine/protocol/generated/describe-client-quotas-response.js';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { doubleText } from '../../kit/double-text.ts';
 import { OptionError } from '../../kit/option-parser.ts';
 import type { Changes, Entity, EntityType } from './options.ts';

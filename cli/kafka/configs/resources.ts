@@ -6,7 +6,7 @@ import { type ConfigResource, configSource, describeConfigs, resourceType } from
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Changes, Entity, EntityType } from './options.ts';
 
 type ResourceType = Exclude<EntityType, 'users' | 'clients' | 'ips'>;

@@ -1,5 +1,5 @@
 /** The deserializers of Apache Kafka's clients, each with what the console consumer prints for a value. */
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { doubleText, floatText } from '../../kit/double-text.ts';
 
 /** Returns text or the raw bytes. Throws DeserializeError. */

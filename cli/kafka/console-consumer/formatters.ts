@@ -1,4 +1,4 @@
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 import { groupFormatter, shareStateFormatter, transactionFormatter } from './coordinator-formatter.ts';
 import { defaultFormatter, type Formatter } from './default-formatter.ts';

@@ -1,10 +1,10 @@
 /** The command line of `kafka-console-consumer.sh`. */
 import type { ReaderSettings } from '#client/reader.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../../kit/client-settings.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { clientSettings } from '../../kit/connect.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { topicPattern } from '../../kit/name-pattern.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';

@@ -4,7 +4,7 @@
  */
 import type { ProducerRecord } from '#client/producer.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { PropertyValues } from '../../kit/property-values.ts';
 
 export interface LineFormat {

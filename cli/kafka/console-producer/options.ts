@@ -1,10 +1,10 @@
 /** The command line of `kafka-console-producer.sh`. */
 import type { ProducerSettings } from '#client/producer.ts';
 import { type ConnectSettings, defaultSettings } from '#client/settings.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { clientSettings } from '../../kit/connect.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';

@@ -6,8 +6,8 @@ import type { TopicPartition } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
 import { type DeletedOffset, deleteGroup, deleteGroupOffsets } from '#client/groups.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
+import type { PrintLine } from '#features/common/print-line.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
-import type { PrintLine } from '../../kit/print-line.ts';
 import { parseTopicArgument } from './scope.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 

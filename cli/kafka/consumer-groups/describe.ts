@@ -3,8 +3,8 @@ import { isError, partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { describeGroup, type GroupDescription, type GroupOffset, groupOffsets } from '#client/groups.ts';
+import type { Output } from '#features/common/print-line.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/print-line.ts';
 import { membersTable } from './members-table.ts';
 import { absent, columnWidth, tableRow } from './table.ts';
 

@@ -1,4 +1,4 @@
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { thrownText } from '../../kit/exception-text.ts';
 
 /** Printed to standard output with exit status 0, as in Apache Kafka's command. */

@@ -1,5 +1,5 @@
 /** Options shared by `kafka-consumer-perf-test.sh` and `kafka-share-consumer-perf-test.sh`. */
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { type Option, OptionError, type ParsedOptions, rejectConflictingOptions } from '../../kit/option-parser.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 

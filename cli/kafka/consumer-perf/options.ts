@@ -1,9 +1,9 @@
 /** The command line of `kafka-consumer-perf-test.sh`. */
 import type { ReaderSettings } from '#client/reader.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../../kit/client-settings.ts';
-import { clientSettings } from '../../kit/connect.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { topicPattern } from '../../kit/name-pattern.ts';
 import { requireOptions } from '../../kit/option-parser.ts';

@@ -1,9 +1,9 @@
 /** The command line of `kafka-share-consumer-perf-test.sh`. */
 import type { ConnectSettings } from '#client/settings.ts';
 import type { ShareConsumerSettings } from '#client/share/consumer.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../../kit/client-settings.ts';
-import { clientSettings } from '../../kit/connect.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';

@@ -13,7 +13,7 @@ import {
   magicV2,
 } from '#engine/protocol/records/batch-view.ts';
 import { oldBatchLayout, storedCrc } from '#engine/protocol/records/old-batches.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { StoredBatch } from '../../kit/stored-batches.ts';
 import { int64SumText, int64Text } from './numbers.ts';
 

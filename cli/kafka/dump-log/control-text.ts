@@ -12,7 +12,7 @@ import {
   readEndTxnMarkerEpoch,
 } from '#engine/protocol/records/control-records.ts';
 import type { MessageShape } from '#engine/protocol/types.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { messageJson } from '../../kit/message-json.ts';
 import type { RecordFields } from './record-fields.ts';
 

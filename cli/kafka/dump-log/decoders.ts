@@ -3,7 +3,7 @@ import * as shapes from '#engine/protocol/generated/record-shapes.js';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import { readCoordinatorPrefix, readMetadataFrame } from '#engine/protocol/record-frame.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { messageJson } from '../../kit/message-json.ts';
 import { loadRecordCodecs, type RecordCodec } from '../../kit/record-codecs.ts';
 import { groupMetadataJson } from './group-metadata-json.ts';

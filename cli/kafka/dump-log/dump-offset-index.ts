@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { FileWindow } from '../../kit/file-window.ts';
 import { storedBatches } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';

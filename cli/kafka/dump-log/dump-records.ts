@@ -8,8 +8,8 @@ import {
 } from '#engine/protocol/records/batch-view.ts';
 import { isIntactStoredBatch, oldBatchLayout, storedCrc } from '#engine/protocol/records/old-batches.ts';
 import type { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { checksum } from '#native/checksum.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { openLegacyRecords, openRecords } from '../../kit/open-records.ts';
 import type { StoredBatch } from '../../kit/stored-batches.ts';
 import type { TextOutput } from '../../kit/text-output.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readInt16, readInt32, readInt64, readUint32 } from '#engine/protocol/records/big-endian.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { checksum } from '#native/checksum.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { FileWindow } from '../../kit/file-window.ts';
 import type { TextOutput } from '../../kit/text-output.ts';
 import { startOffset } from './file-name.ts';

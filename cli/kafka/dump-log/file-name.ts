@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { bootstrapFileName } from '#engine/quorum/bootstrap-checkpoint.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** Parses the base offset from a segment file's name. Throws CommandError. */
 export function startOffset(path: string): number {

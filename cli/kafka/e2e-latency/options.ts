@@ -1,6 +1,7 @@
 /** The command line of `kafka-e2e-latency.sh`. */
+
+import { CommandError } from '#features/common/command-error.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';

@@ -3,9 +3,9 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorMessage } from '#engine/protocol/errors.ts';
 import { defaultFeatureLevel, features, metadataVersionFeature } from '#engine/protocol/features.ts';
 import type { UpdateFeaturesResponse } from '#engine/protocol/generated/update-features-response.js';
+import { CommandError } from '#features/common/command-error.ts';
+import { parseFeatureLevel, releaseMetadataVersion } from '#features/common/storage/feature-levels.ts';
 import type { Arguments } from '../../kit/argument-parser.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { parseFeatureLevel, releaseMetadataVersion } from '../../kit/storage/feature-levels.ts';
 
 export type Change = 'upgrade' | 'downgrade' | 'disable';
 

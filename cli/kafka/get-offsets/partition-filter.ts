@@ -1,5 +1,5 @@
 /** Selects the partitions for `kafka-get-offsets.sh`. */
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { namePattern } from '../../kit/name-pattern.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 

@@ -3,8 +3,8 @@ import { throwIfError } from '#client/errors.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeQuorumResponse } from '#engine/protocol/generated/describe-quorum-response.js';
-import { CommandError } from '../../kit/command-error.ts';
-import type { Servers } from '../../kit/connect.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { Servers } from '#features/common/connect.ts';
 import { describeCluster } from '../../kit/describe-cluster.ts';
 import { endpointText } from '../../kit/endpoint-text.ts';
 

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { Streams } from '../../kit/command.ts';
+import type { Streams } from '#features/common/streams.ts';
 import { TextOutput } from '../../kit/text-output.ts';
 import { find } from './glob.ts';
 import { type MetadataDirectory, sortedNames } from './metadata-node.ts';

@@ -1,12 +1,12 @@
 /** The command line of `kafka-producer-perf-test.sh`. */
 import type { ProducerSettings } from '#client/producer.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { type Argument, type Arguments, parseArguments, type Subcommand } from '../../kit/argument-parser.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
-import { UsageError } from '../../kit/command-error.ts';
-import { clientSettings } from '../../kit/connect.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
+import { UsageError } from '../../kit/usage-error.ts';
 import {
   type BytesGenerator,
   keys,

@@ -1,6 +1,6 @@
 /** Keys and values that the performance test sends. */
 import { readFileSync } from 'node:fs';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** Returns the key or value of the record with this index. */
 export type BytesGenerator = (index: number) => Uint8Array | null;

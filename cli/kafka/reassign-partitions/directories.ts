@@ -6,7 +6,7 @@ import type { TopicPartition } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorMessage } from '#engine/protocol/errors.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { anyDirectory, type PartitionAssignment } from './plan.ts';
 
 export interface Replica extends TopicPartition {

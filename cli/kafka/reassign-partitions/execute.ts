@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { currentAssignments } from './current-places.ts';
 import { type DirectoryMove, directoryMoves, moveDirectories, replicaName } from './directories.ts';

@@ -4,7 +4,7 @@ import type { Client } from '#client/client.ts';
 import { type PlaceableBrokers, placeReplicas } from '#engine/controller/placement.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import { findTopics, requireTopic, withDirectories } from './current-places.ts';
 import { anyDirectory, planText } from './plan.ts';

@@ -1,7 +1,7 @@
 /** Reassignment plan files. */
 import { partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import { JsonFields, parseJson } from '../../kit/json-fields.ts';
 

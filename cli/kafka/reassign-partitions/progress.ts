@@ -2,7 +2,7 @@
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
-import type { PrintLine } from '../../kit/print-line.ts';
+import type { PrintLine } from '#features/common/print-line.ts';
 import { findTopics, replicasIn } from './current-places.ts';
 import {
   type DirectoryMove,

@@ -5,8 +5,8 @@ import { KafkaError } from '#client/errors.ts';
 import { deleteGroup } from '#client/groups.ts';
 import { deleteShareGroupOffsets } from '#client/share-groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import type { Output } from '#features/common/print-line.ts';
 import { exceptionText } from '../../kit/exception-text.ts';
-import type { Output } from '../../kit/print-line.ts';
 import { columnWidth, tableRow } from '../consumer-groups/table.ts';
 import { groupStates } from './describe.ts';
 

@@ -2,8 +2,8 @@
 import type { Client } from '#client/client.ts';
 import type { GroupDescription } from '#client/groups.ts';
 import { describeShareGroup, type ShareOffset, shareGroupOffsets } from '#client/share-groups.ts';
+import type { Output } from '#features/common/print-line.ts';
 import { OptionError, type ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/print-line.ts';
 import { assignmentText } from '../consumer-groups/members-table.ts';
 import { absent, columnWidth, tableRow } from '../consumer-groups/table.ts';
 

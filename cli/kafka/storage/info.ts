@@ -2,8 +2,8 @@
 import { statSync } from 'node:fs';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '../../kit/storage/log-directories.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '#features/common/storage/log-directories.ts';
 
 export interface StorageInfo {
   readonly lines: readonly string[];

@@ -4,9 +4,9 @@ import type { Client } from '#client/client.ts';
 import { deleteGroup } from '#client/groups.ts';
 import { describeStreamsGroup } from '#client/streams-groups.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import type { Output } from '#features/common/print-line.ts';
 import { exceptionText, thrownText } from '../../kit/exception-text.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/print-line.ts';
 import { groupStates } from '../share-groups/describe.ts';
 import { deletableTopics, deleteTopics } from './internal-topics.ts';
 

@@ -5,8 +5,8 @@ import type { Client } from '#client/client.ts';
 import { findCoordinator, groupOffsets } from '#client/groups.ts';
 import { describeStreamsGroup, partitionsOfTasks } from '#client/streams-groups.ts';
 import type { Assignment, DescribedGroup, Member } from '#engine/protocol/generated/streams-group-describe-response.js';
+import type { Output } from '#features/common/print-line.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { Output } from '../../kit/print-line.ts';
 import { type Column, tableOf } from '../share-groups/describe.ts';
 import { topologyText } from './topology-text.ts';
 

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { internalTopicsOf } from '#client/streams-groups.ts';
 import type { DescribedGroup } from '#engine/protocol/generated/streams-group-describe-response.js';
-import type { Output } from '../../kit/print-line.ts';
+import type { Output } from '#features/common/print-line.ts';
 
 const internalEnding =
   /-(changelog|repartition|subscription-(registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic)$/;

@@ -4,10 +4,10 @@ import type { Client } from '#client/client.ts';
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { PrintLine } from '#features/common/print-line.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
-import type { PrintLine } from '../../kit/print-line.ts';
 import { matchingTopics } from './matching-topics.ts';
 
 /** The request timeout for topic changes. */

@@ -8,7 +8,7 @@ import { listReassignments, type OngoingReassignment } from '#client/reassignmen
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
 import { isUuid } from '#engine/protocol/uuid.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 import { matchingTopics } from './matching-topics.ts';
 

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { namePattern } from '../../kit/name-pattern.ts';
 import type { ParsedOptions } from '../../kit/option-parser.ts';
 

@@ -1,5 +1,5 @@
 /** The command line of `kafka-topics.sh`. */
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { commandConfig, requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions, requireOptions } from '../../kit/option-parser.ts';
 import type { OptionProgram } from '../../kit/option-program.ts';

@@ -1,7 +1,7 @@
+import { CommandError } from '#features/common/command-error.ts';
 import type { AbortSpec } from '#features/common/transactions/abort.ts';
 import type { Search } from '#features/common/transactions/find-hanging.ts';
 import type { Arguments } from '../../kit/argument-parser.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { integerArgument, longArgument } from './numbers.ts';
 
 const defaultTimeoutMinutes = 15;

@@ -1,5 +1,5 @@
+import { CommandError } from '#features/common/command-error.ts';
 import type { Arguments } from '../../kit/argument-parser.ts';
-import { CommandError } from '../../kit/command-error.ts';
 
 /** The bit widths of Java's integer types. */
 const bits = { Short: 16, Integer: 32, Long: 64 } as const;

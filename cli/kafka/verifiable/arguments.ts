@@ -1,7 +1,7 @@
 /** Arguments shared by the verifiable producer and consumer. */
 import { type Argument, type Arguments, parseArguments } from '../../kit/argument-parser.ts';
-import { UsageError } from '../../kit/command-error.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
+import { UsageError } from '../../kit/usage-error.ts';
 
 export interface VerifiableProgram {
   readonly name: string;

@@ -5,8 +5,8 @@ import { constants } from 'node:os';
 import { basename, resolve } from 'node:path';
 import { isCommand } from '#bin/command-words.js';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { isPortable } from '#native/portable.ts';
-import { CommandError } from '../command-error.ts';
 
 export interface ProcessLine {
   readonly pid: number;

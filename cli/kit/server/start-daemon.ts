@@ -4,9 +4,10 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync, statSync, writeFil
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PropertiesError, parseOverride } from '#engine/metadata/config/properties.ts';
-import { CommandError, UsageError } from '../command-error.ts';
-import { installation, workFolder } from '../installation.ts';
-import { readBrokerConfig } from '../properties-file.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { installation, workFolder } from '#features/common/installation.ts';
+import { readBrokerConfig } from '#features/common/properties-file.ts';
+import { UsageError } from '../usage-error.ts';
 
 const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
 /**

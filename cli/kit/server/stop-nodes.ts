@@ -1,8 +1,8 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { CommandError } from '../command-error.ts';
-import { installation } from '../installation.ts';
-import { readPropertiesIfPresent } from '../properties-file.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { installation } from '#features/common/installation.ts';
+import { readPropertiesIfPresent } from '#features/common/properties-file.ts';
 import {
   listProcesses,
   type NodeFilter,

@@ -4,8 +4,8 @@
 import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Manifest } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 
 export class BackupMetrics implements Disposable {
   /** The newest backup of this series at the destination. */

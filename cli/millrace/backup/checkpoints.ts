@@ -4,11 +4,11 @@
  */
 import { hash } from 'node:crypto';
 import { StoreError } from '#engine/base/object-store.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import type { Checkpoint, CheckpointedPartition, Manifest } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { sizeOf } from './reuse.ts';
 
 /** Between these limits, the interval is a tenth of the time that the backup has taken so far. */

@@ -18,7 +18,7 @@ import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { maxCommitHoldMs } from '#engine/protocol/private-api-keys.ts';
 import { decodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { restoreMarks } from '../restore/unfinished.ts';
 import { type BackupReadContext, LogTruncated, retryTimeoutMs, StartMoved, StoredLog } from './stored-log.ts';
 

@@ -1,13 +1,14 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
 import { isReadOnlyError } from '#engine/base/object-store.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
-import { type CommonOptions, type Context, printable, type Row } from '../context.ts';
+import type { CommonOptions, Context, Row } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { Lock } from './locks.ts';
 import { type StoreFlags, withBackups } from './open-destination.ts';

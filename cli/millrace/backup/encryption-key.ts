@@ -2,8 +2,8 @@
 import { createReadStream } from 'node:fs';
 import { listAll, readAll, StoreError } from '#engine/base/object-store.ts';
 import { encryptionHeaderBytes, keyIdIn } from '#engine/buckets/encrypted-store.ts';
+import { SettingsError } from '#features/common/command-error.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
-import { SettingsError } from '../../kit/command-error.ts';
 
 const maxKeyFileBytes = 1024;
 /** Several manifests are sampled, so that a corrupt one does not make the right key look wrong. */

@@ -5,10 +5,10 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listAll, type ObjectStore } from '#engine/base/object-store.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { encodeDocument } from '../../../operations/backup/documents.ts';
 import type { Pin } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 
 export type LockKind = 'use' | 'prune';
 

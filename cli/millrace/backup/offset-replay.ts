@@ -8,6 +8,7 @@ import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type {
   Commit,
   CommitTransaction,
@@ -15,7 +16,6 @@ import type {
   LogPosition,
   OffsetTombstone,
 } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 
 /** Key types 0 and 1 are offset commits with identical fields. */
 const lastOffsetKey = 1;

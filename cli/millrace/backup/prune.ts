@@ -3,10 +3,10 @@
  * interrupted prune leaves no incomplete backup.
  */
 import { listAll, StoreError } from '#engine/base/object-store.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { type BackupSummary, summariesOf } from './generations.ts';
 import { Lock } from './locks.ts';
 

@@ -12,8 +12,8 @@ import { isContradicted } from '#engine/protocol/records/batch-neighbours.ts';
 import { batchBaseOffset, batchNextOffset, batchPartitionLeaderEpoch } from '#engine/protocol/records/batch-view.ts';
 import { isIntactStoredBatch, StoredHeader } from '#engine/protocol/records/old-batches.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { checksum } from '#native/checksum.ts';
-import { CommandError } from '../../kit/command-error.ts';
 
 /** Later versions cannot carry the debugging replica ID. */
 const fetchVersion = 14;

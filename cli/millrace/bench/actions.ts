@@ -1,9 +1,10 @@
 /** The actions of the `millrace bench` subcommands. Each throws CommandError. */
 
 import type { Command } from 'commander';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
-import { type CommonOptions, type Context, printable } from '../context.ts';
+import type { CommonOptions, Context } from '../context.ts';
 import {
   defaultTiming,
   fleetTiming,

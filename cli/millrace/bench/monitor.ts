@@ -1,6 +1,6 @@
 /** Shows what a run is doing, and records its time series. */
 import type { Writable } from 'node:stream';
-import { printable } from '../context.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { formatNumber } from './results/figures.ts';
 import type { Figures, TimelineSample } from './results/report.ts';
 import { labelOf } from './results/tables.ts';

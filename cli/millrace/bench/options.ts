@@ -1,8 +1,8 @@
 /** The options of `millrace bench`. This file is loaded by every `millrace` command, so it imports little. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { clusterLimits } from '../cluster/layout.ts';
+import { clusterLimits } from '#features/common/local-cluster/layout.ts';
+import { durationIn, size } from '#features/common/text/units.ts';
 import { type CommonOptions, collect, wholeNumber } from '../context.ts';
-import { durationIn, size } from '../units.ts';
 import { limits } from './limits.ts';
 import { defaultWorkload, type Workload } from './load/workload.ts';
 import type { Slo } from './scenarios/latency.ts';

@@ -1,12 +1,12 @@
 /** One run of the benchmark: its clusters, its generator and its results. It cleans up after itself, also on Ctrl-C. */
 import { tmpdir } from 'node:os';
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { isConfirmed } from '#features/common/confirm.ts';
+import type { Streams } from '#features/common/streams.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import manifest from '#package.json' with { type: 'json' };
-import type { Streams } from '../../kit/command.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { isConfirmed } from '../../kit/confirm.ts';
 import { LocalNodes } from './cluster/local-nodes.ts';
 import { currentCommit, describeMachine, fileSystemOf, machineText } from './cluster/process-stats.ts';
 import {

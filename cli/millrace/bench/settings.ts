@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { CommandError } from '../../kit/command-error.ts';
-import { keyAndValue, waitMsFor } from '../context.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { waitMsFor } from '#features/common/connect.ts';
+import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import { startScriptOf } from './cluster/local-nodes.ts';
 import { fixedConfigs } from './cluster/topics.ts';
 import { limits } from './limits.ts';

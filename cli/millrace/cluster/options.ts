@@ -1,8 +1,8 @@
 /** The options of `millrace cluster`. */
 import { resolve } from 'node:path';
 import { PropertiesError, parseOverride } from '#engine/metadata/config/properties.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import type { ClusterShape } from './layout.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { ClusterShape } from '#features/common/local-cluster/layout.ts';
 
 /** The raw command-line flags. */
 export interface ClusterFlags {

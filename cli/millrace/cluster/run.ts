@@ -1,8 +1,8 @@
 /** Runs the nodes of a local cluster until it is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bootstrapServers } from './layout.ts';
-import { NodeChild } from './node-child.ts';
-import type { PreparedCluster, PreparedNode } from './prepare.ts';
+import { bootstrapServers } from '#features/common/local-cluster/layout.ts';
+import { NodeChild } from '#features/common/local-cluster/node-child.ts';
+import type { PreparedCluster, PreparedNode } from '#features/common/local-cluster/prepare.ts';
 
 export interface ClusterRun {
   /** The command that runs a node on its properties file. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { installation } from '../../kit/installation.ts';
+import { installation } from '#features/common/installation.ts';
+import { prepareCluster } from '#features/common/local-cluster/prepare.ts';
 import type { ClusterArguments } from './options.ts';
-import { prepareCluster } from './prepare.ts';
 import { ClusterProcesses } from './run.ts';
 
 const stopTimeoutMs = 60_000;

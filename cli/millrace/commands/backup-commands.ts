@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { durationMs, parseRate, size, unitMs } from '#features/common/text/units.ts';
 import type { DestinationFlags } from '../backup/destination-commands.ts';
 import { type Context, wholeNumber } from '../context.ts';
-import { durationMs, parseRate, size, unitMs } from '../units.ts';
 
 /** Node's timers are limited to about 24 days. */
 const longestIntervalMs = 24 * unitMs.d;

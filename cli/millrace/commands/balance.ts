@@ -1,4 +1,6 @@
 import { type Command, Option } from 'commander';
+import { CommandError } from '#features/common/command-error.ts';
+import { durationIn, durationMs, parseRate } from '#features/common/text/units.ts';
 import { balanceContinuously } from '../../../operations/balance/continuous.ts';
 import { amountText, moveSentence, planJson, unmetGoals } from '../../../operations/balance/explain.ts';
 import { type BalancePlan, measures } from '../../../operations/balance/model.ts';
@@ -10,10 +12,8 @@ import {
   runSettings,
   warnOfOwnThrottles,
 } from '../../../operations/balance/session.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
-import { durationIn, durationMs, parseRate } from '../units.ts';
 import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { durationIn, size } from '#features/common/text/units.ts';
 import { limits } from '../bench/limits.ts';
 import {
   decimal,
@@ -14,7 +15,6 @@ import {
   withWorkloadOptions,
 } from '../bench/options.ts';
 import { type Context, wholeNumber } from '../context.ts';
-import { durationIn, size } from '../units.ts';
 
 const actions = () => import('../bench/actions.ts');
 const withLoadOptions = (command: Command) =>

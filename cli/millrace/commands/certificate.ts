@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { CommandError } from '../../kit/command-error.ts';
-import { type Credentials, makeAuthority, makeCertificate } from '../certificates/issue.ts';
+import { type Credentials, makeAuthority, makeCertificate } from '#features/common/certificates/issue.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Context } from '../context.ts';
 
 interface CertificateOptions {

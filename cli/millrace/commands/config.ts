@@ -4,8 +4,9 @@ import { throwIfError } from '#client/errors.ts';
 import { didYouMean } from '#engine/base/similar-word.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
-import { CommandError } from '../../kit/command-error.ts';
-import { type Context, collect, keyAndValue, type Row } from '../context.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { keyAndValue } from '#features/common/text/key-and-value.ts';
+import { type Context, collect, type Row } from '../context.ts';
 
 /** The types of resources in DescribeConfigs and IncrementalAlterConfigs. */
 const resourceTypes = { topic: 2, broker: 4, group: 32 } as const;

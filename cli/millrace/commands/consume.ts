@@ -3,8 +3,8 @@ import type { Client } from '#client/client.ts';
 import type { IsolationLevel, OffsetSpec } from '#client/list-offsets.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordReader } from '#client/reader.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { ByteOutput } from '../../kit/byte-output.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { type CommonOptions, type Context, wholeNumber } from '../context.ts';
 import { recordJson } from './record-json.ts';
 

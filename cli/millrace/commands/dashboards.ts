@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Context } from '../context.ts';
 import { rulesFile } from '../dashboards/alerts.ts';
 import { dashboardFile } from '../dashboards/dashboard.ts';

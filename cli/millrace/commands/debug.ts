@@ -1,6 +1,6 @@
 import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { CommandError, SettingsError } from '../../kit/command-error.ts';
+import { CommandError, SettingsError } from '#features/common/command-error.ts';
 import { type Context, cellText, collect } from '../context.ts';
 import { Bundle } from '../debug-bundle/bundle.ts';
 import { addCluster, addPages } from '../debug-bundle/cluster-parts.ts';

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
-import { linePrinter } from '../../kit/print-line.ts';
+import { linePrinter } from '#features/common/print-line.ts';
 import type { Context } from '../context.ts';
 import type { ApplyOptions } from '../declare/apply.ts';
 

@@ -2,8 +2,8 @@ import type { Client } from '#client/client.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
 import { directoryCondition } from '#engine/base/directory-health.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
 
 const timeoutMs = 10_000;
 

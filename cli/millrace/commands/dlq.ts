@@ -6,8 +6,9 @@ import { replaysTopic } from '#client/dead-letter-notes.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from '#client/dead-letter-replay.ts';
 import { type ConsumedDeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from '#client/dead-letters.ts';
 import { deniedTopics, listingGaps } from '#client/listing.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { type CommonOptions, type Context, printable, type Row, wholeNumber } from '../context.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { printable } from '#features/common/text/printable.ts';
+import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
 
 interface ListOptions {
   readonly group?: string;

@@ -1,7 +1,7 @@
 /** Warnings about the schema registry, and about security settings that an upgrade has weakened. */
 import type { Client } from '#client/client.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 
 /** Throws KafkaError and NoResponse. */
 export async function schemaWarnings(client: Client): Promise<Diagnostic[]> {

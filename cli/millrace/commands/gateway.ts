@@ -14,10 +14,10 @@ import { ConfigError } from '#engine/metadata/config/types.ts';
 import { httpListener } from '#engine/security/protocols.ts';
 import { kerberosOptions, serviceNameKey, serviceNameOf } from '#engine/security/sasl/kerberos-settings.ts';
 import { tlsSettings } from '#engine/security/tls-settings.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { clientSettings } from '#features/common/connect.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 import type { CertificateSource } from '../../../gateway/http/certificates.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { clientSettings } from '../../kit/connect.ts';
-import { readPropertiesFile } from '../../kit/properties-file.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
 

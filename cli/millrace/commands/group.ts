@@ -5,7 +5,7 @@ import type { Client } from '#client/client.ts';
 import { deleteGroup, groupOffsets, rebalancesOf } from '#client/groups.ts';
 import type { OffsetSpec } from '#client/list-offsets.ts';
 import { listingGaps } from '#client/listing.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Context, Row } from '../context.ts';
 import { parseStartPosition } from './consume.ts';
 import { addMembers, printQueues } from './group-members.ts';

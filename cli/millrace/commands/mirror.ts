@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '#engine/base/mirror.ts';
+import { durationMs, parseRate } from '#features/common/text/units.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import {
   parseLocalRetention,
@@ -10,7 +11,6 @@ import {
   parseServers,
   parseStartTime,
 } from '../mirror/options.ts';
-import { durationMs, parseRate } from '../units.ts';
 
 function parseName(text: string): string {
   if (mirrorNamePattern.test(text)) return text;

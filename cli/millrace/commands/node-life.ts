@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
+import { CommandError } from '#features/common/command-error.ts';
+import { durationIn } from '#features/common/text/units.ts';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../../../operations/balance/session.ts';
 import { type NodeFlags, NodeOperation } from '../../../operations/node/node-operation.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
-import { durationIn } from '../units.ts';
 import { withMoveOptions, withTolerance } from './balance.ts';
 import { withCluster } from './with-cluster.ts';
 

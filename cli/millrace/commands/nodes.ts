@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import { CommandError } from '../../kit/command-error.ts';
-import { workFolder } from '../../kit/installation.ts';
-import { clusterLimits } from '../cluster/layout.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { workFolder } from '#features/common/installation.ts';
+import { clusterLimits } from '#features/common/local-cluster/layout.ts';
 import { type ClusterFlags, clusterOptions } from '../cluster/options.ts';
 import { type Context, collect, wholeNumber } from '../context.ts';
 import type { FaultStartOptions } from '../faults/start-with-faults.ts';

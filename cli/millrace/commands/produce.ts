@@ -5,9 +5,10 @@ import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import type { ProducerRecord } from '#client/producer.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import { inputLines } from '../../kit/input-lines.ts';
-import { type Context, collect, keyAndValue, wholeNumber } from '../context.ts';
+import { type Context, collect, wholeNumber } from '../context.ts';
 import { Progress } from '../progress.ts';
 import { recordOf } from './record-json.ts';
 

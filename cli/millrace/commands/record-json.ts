@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import type { ProducerRecord } from '#client/producer.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import { didYouMean } from '#engine/base/similar-word.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** The timestamp of a record that has none. */
 const noTimestamp = -1;

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
+import { durationIn } from '#features/common/text/units.ts';
 import { type Context, collect } from '../context.ts';
 import type { CheckOptions } from '../remote/check.ts';
 import type { RebuildOptions } from '../remote/rebuild.ts';
-import { durationIn } from '../units.ts';
 
 export function addRemote(program: Command, context: Context): void {
   const remote = program.command('remote').description('check and repair tiered storage');

@@ -3,7 +3,7 @@ import { listingGaps } from '#client/listing.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
-import type { Diagnostic } from '../doctor/advice.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 
 const namedCount = 5;
 

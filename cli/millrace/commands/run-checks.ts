@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import type { StatusCheck } from './status-checks.ts';
 
 /** `status` is needed most when parts of the cluster do not respond, so it does not wait for all retries. */

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import { parseRate } from '#features/common/text/units.ts';
 import { type Context, collect, wholeNumber } from '../context.ts';
 import type { ScrubOptions } from '../scrub/run.ts';
-import { parseRate } from '../units.ts';
 
 export function addScrub(program: Command, context: Context): void {
   const scrub = program.command('scrub').description('find and repair corrupt records');

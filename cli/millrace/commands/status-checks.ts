@@ -1,6 +1,6 @@
 /** The checks whose findings `millrace status` prints as warnings. */
 import type { Client } from '#client/client.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
 import { unfinishedRestores } from '../restore/unfinished.ts';
 import { corruptionWarnings } from '../scrub/warnings.ts';

@@ -5,8 +5,8 @@ import { readTierStatus } from '#client/tier-status.ts';
 import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { type TierProblem, type TierStatus, tierFailureMessages } from '#engine/protocol/tier-report.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import type { Row } from '../context.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
 
 const waitMs = 15_000;
 

@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { Command } from 'commander';
 import { NoResponse } from '#client/errors.ts';
+import { durationIn } from '#features/common/text/units.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type Context, cellText, wholeNumber } from '../context.ts';
 import { LiveScreen } from '../top/live-screen.ts';
 import { ClusterMonitor } from '../top/overview.ts';
 import { screenOf } from '../top/screen.ts';
-import { durationIn } from '../units.ts';
 
 interface TopOptions {
   readonly interval: number;

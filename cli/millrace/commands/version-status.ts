@@ -3,7 +3,7 @@ import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { printable } from '../context.ts';
+import { printable } from '#features/common/text/printable.ts';
 
 const timeoutMs = 15_000;
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { Health } from '#engine/metrics/health.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 /** Shorter than the Dockerfile's health check timeout, so that the reason is printed. */
 const timeoutMs = 5000;

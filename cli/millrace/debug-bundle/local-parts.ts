@@ -2,8 +2,8 @@
 import { closeSync, fstatSync, opendirSync, openSync, readSync, statSync } from 'node:fs';
 import * as os from 'node:os';
 import { join } from 'node:path';
+import { readPropertiesAsWritten } from '#features/common/properties-file.ts';
 import manifest from '#package.json' with { type: 'json' };
-import { readPropertiesAsWritten } from '../../kit/properties-file.ts';
 import type { Bundle } from './bundle.ts';
 
 const logTailBytes = 8 * 1024 * 1024;

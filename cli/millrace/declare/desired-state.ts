@@ -12,9 +12,9 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { entityName } from '#features/common/text/entity-name.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 

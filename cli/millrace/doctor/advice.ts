@@ -1,6 +1,8 @@
 /** Advice for each problem that keeps a client from connecting. */
+
 import { isIP } from 'node:net';
 import { type Address, addressText } from '#client/addresses.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';
 import type { ProbeResult } from './probe.ts';
 
@@ -9,11 +11,6 @@ export interface PropertyLine {
   readonly file: string;
   /** Null if the file lacks the key. */
   readonly line: number | null;
-}
-
-export interface Diagnostic {
-  readonly what: string;
-  readonly advice: string;
 }
 
 export function diagnoseProbe(address: Address, reached: Exclude<ProbeResult, { kind: 'kafka' }>): Diagnostic {

@@ -1,6 +1,6 @@
 /** Warns about unavailable voters, since one more failure may then cost the quorum its majority. */
 import { type LostVoter, lostVoters, type QuorumMember } from '#client/quorum.ts';
-import type { Diagnostic } from './advice.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 
 /** @param server a broker's address, for the commands that the advice names. */
 export function quorumWarnings(members: readonly QuorumMember[], server: string): Diagnostic[] {

@@ -4,12 +4,13 @@ import { existsSync } from 'node:fs';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
+import { CommandError } from '#features/common/command-error.ts';
+import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import { nodeProgram } from '../../../embed/installation.ts';
 import { EmbeddedCluster } from '../../../embed/local-cluster.ts';
 import { RefusedStart } from '../../../embed/node-process.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
-import { type Context, keyAndValue } from '../context.ts';
+import type { Context } from '../context.ts';
 import { faultApi } from './fault-api.ts';
 
 export interface FaultStartOptions {

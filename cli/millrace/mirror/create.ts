@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { registryTokenKey, registryUserKey } from '../../../mirror/sync/source-connection.ts';
 import {
   changeMirror,
@@ -12,7 +13,6 @@ import {
 } from '../../../operations/mirror/definitions.ts';
 import { creationFailure, startFailure, untilStarted } from '../../../operations/mirror/first-run.ts';
 import { mirrorProblems } from '../../../operations/mirror/problems.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import type { Context } from '../context.ts';
 import { givenOptions, type MirrorFlags, newMirrorOf, registryCredentials } from './flags.ts';
 import { MirrorOutput } from './report.ts';

@@ -5,6 +5,7 @@
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { changeMirror, requireCurrentLevel } from '../../../operations/mirror/definitions.ts';
@@ -12,7 +13,6 @@ import { type CutoverWaitOptions, type OpenedTopics, openTopics } from '../../..
 import { checkCutoverAccess, limitedTo } from '../../../operations/mirror/promotion.ts';
 import { type MirrorStatus, readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics, stoppingTopics } from '../../../operations/mirror/stopping.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import type { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput, truncateLines } from './report.ts';

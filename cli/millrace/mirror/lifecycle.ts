@@ -2,8 +2,10 @@
 import type { Command } from 'commander';
 import { preparePromotion } from '#client/mirrors.ts';
 import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { topicSelection } from '../../../mirror/sync/selection.ts';
 import {
   changeMirror,
@@ -16,8 +18,7 @@ import { startFailure } from '../../../operations/mirror/first-run.ts';
 import { readMirrorStatus } from '../../../operations/mirror/status.ts';
 import { matchingTopics, resumingTopics } from '../../../operations/mirror/stopping.ts';
 import { checkDeleteAccess, deleteTopics, readOnlyTopics } from '../../../operations/mirror/topics.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { type Context, printable } from '../context.ts';
+import type { Context } from '../context.ts';
 import { showStart } from './create.ts';
 import { MirrorOutput } from './report.ts';
 

@@ -3,10 +3,10 @@ import { InvalidArgumentError } from 'commander';
 import { addressText, parseAddresses } from '#client/addresses.ts';
 import { JavaPattern } from '#engine/base/java-pattern/java-pattern.ts';
 import { PatternError } from '#engine/base/java-pattern/nodes.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { readTime } from '#features/common/text/time.ts';
+import { durationMs, size, unitMs } from '#features/common/text/units.ts';
 import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { readTime } from '../restore/time.ts';
-import { durationMs, size, unitMs } from '../units.ts';
 
 export const defaultOptions: Omit<MirrorOptions, 'bootstrapServers' | 'topicsInclude'> = {
   topicsExclude: [],

@@ -1,10 +1,11 @@
 /** The output of the commands for mirrors. With `--format json`, standard output has only the result. */
 import type { Command } from 'commander';
+import { CommandError } from '#features/common/command-error.ts';
+import { isConfirmed } from '#features/common/confirm.ts';
 import { namesText } from '#features/common/text/names-text.ts';
+import { printable } from '#features/common/text/printable.ts';
 import type { MirrorProblem } from '../../../operations/mirror/problems.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { isConfirmed } from '../../kit/confirm.ts';
-import { type CommonOptions, type Context, printable, type Row } from '../context.ts';
+import type { CommonOptions, Context, Row } from '../context.ts';
 
 interface ReportFlags extends CommonOptions {
   readonly yes?: true;

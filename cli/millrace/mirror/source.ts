@@ -9,10 +9,10 @@ import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
+import { CommandError, SettingsError } from '#features/common/command-error.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { portableProperties, registryUserKey, sourceSettings } from '../../../mirror/sync/source-connection.ts';
 import { type MirrorOptions, needsProperties } from '../../../operations/mirror/definitions.ts';
-import { CommandError, SettingsError } from '../../kit/command-error.ts';
-import { readPropertiesFile } from '../../kit/properties-file.ts';
 
 /** Kafka 2.1 added leader epochs to Fetch. */
 const minFetchVersion = 10;

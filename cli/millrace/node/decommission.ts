@@ -3,6 +3,7 @@
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
@@ -19,7 +20,6 @@ import {
   untilSafeToStop,
 } from '../../../operations/node/steps.ts';
 import { unregisterController } from '../../kit/change-voters.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { localDaemon, runShell } from './switches.ts';
 import { mayChangeVoters, removeVoterOf } from './votes.ts';
 

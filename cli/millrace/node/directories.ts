@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
-import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '../../kit/storage/log-directories.ts';
+import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '#features/common/storage/log-directories.ts';
 
 export interface OwnDirectory {
   readonly path: string;

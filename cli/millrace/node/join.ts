@@ -1,16 +1,16 @@
 /** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
 import { resolve } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { readBrokerConfig } from '#features/common/properties-file.ts';
+import { formatNode } from '#features/common/storage/format-node.ts';
 import type { RunSettings } from '../../../operations/balance/once.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import { fillBroker } from '../../../operations/node/drain.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
 import { isKnown, isUpIn, waitUntilRecovered } from '../../../operations/node/steps.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { readBrokerConfig } from '../../kit/properties-file.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
-import { formatNode } from '../cluster/prepare.ts';
 import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
 import { runShell, startLocally } from './switches.ts';
 import { addVoterFor, mayChangeVoters } from './votes.ts';
@@ -52,9 +52,8 @@ async function bringUp(work: NodeOperation, { file, config, empty, survey, runs 
   const { startWith } = work.flags;
   if (empty.length > 0) {
     work.say(`Formatting ${empty.map(({ path }) => path).join(', ')} for cluster ${survey.clusterId}.`);
-    const flags = config.voters.length > 0 ? [] : ['--no-initial-controllers'];
     // Without `--start-with` the node runs as the user of this command.
-    await formatNode(file, survey.clusterId, flags, (format) =>
+    await formatNode(file, survey.clusterId, { noInitialControllers: config.voters.length === 0 }, (format) =>
       startWith === undefined ? format() : asOwnerOf(empty[0].path, format),
     );
   }

@@ -1,5 +1,6 @@
 /** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
+import { CommandError } from '#features/common/command-error.ts';
 import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
 import type { NodeOperation } from '../../../operations/node/node-operation.ts';
 import { isCaughtUp, quorumRisks, votersIn } from '../../../operations/node/safety.ts';
@@ -13,7 +14,6 @@ import {
   untilSafeToStop,
   waitUntilRecovered,
 } from '../../../operations/node/steps.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { localDaemon, type NodeControl, runShell } from './switches.ts';
 
 /** @param named null for all running nodes. */

@@ -7,9 +7,9 @@ import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { type TieredPartition, tieredKey } from '#engine/remote/segment-metadata.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { readPropertiesFile } from '../../kit/properties-file.ts';
-import { keyAndValue } from '../context.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
+import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import type { TierView } from './compare.ts';
 
 export interface StoreOptions {

@@ -1,10 +1,10 @@
 /** Differences caused by the choice of backups. */
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { abbreviateList } from '#features/common/text/names-text.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
 import type { PlannedRecords } from './records.ts';
-import { timeText } from './time.ts';
 
 /** Matches the backup warning that a compacted partition may be missing keys. */
 const overtaken = /^(\S+)-(\d+) was compacted faster/;

@@ -1,10 +1,10 @@
 /** Which backup each topic is taken from. */
 
+import { CommandError } from '#features/common/command-error.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { Manifest, TopicEntry } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import type { RestoreDifference } from './differences.ts';
-import { timeText } from './time.ts';
 
 export interface BackedUpTopic {
   readonly manifest: Manifest;

@@ -4,17 +4,17 @@
  */
 
 import { restoreEpochStep } from '#engine/base/restore.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import type { Manifest } from '../../../operations/backup/manifest.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { sharesTopics, summariesOf } from '../backup/generations.ts';
 import { topicPattern } from '../backup/topic-patterns.ts';
 import type { Choice } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
-import { timeText } from './time.ts';
 
 /** Null if the manifest is damaged; that is reported if the restore needs it. */
 async function unlessDamaged(place: BackupDestination, id: string): Promise<Manifest | null> {

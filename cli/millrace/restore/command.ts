@@ -3,9 +3,10 @@
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { isReadOnlyError } from '#engine/base/object-store.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { readTime } from '#features/common/text/time.ts';
 import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { DamagedBackup } from '../../../operations/backup/documents.ts';
-import { CommandError } from '../../kit/command-error.ts';
 import { Lock } from '../backup/locks.ts';
 import { type StoreFlags, withBackups } from '../backup/open-destination.ts';
 import type { CommonOptions, Context } from '../context.ts';
@@ -14,7 +15,6 @@ import { mixedClusters } from './clusters.ts';
 import { execute } from './execute.ts';
 import { makePlan, type RestoreOptions, type RestorePlan } from './plan.ts';
 import { RestoreReport } from './report.ts';
-import { readTime } from './time.ts';
 
 interface Flags extends CommonOptions, StoreFlags {
   readonly from: string;

@@ -2,8 +2,8 @@
 import { mirrorNameKey, mirrorStartKey, sourceEpochKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { TopicEntry } from '../../../operations/backup/manifest.ts';
-import { timeText } from './time.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

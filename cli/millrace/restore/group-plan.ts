@@ -1,13 +1,13 @@
 /** Plans the groups' offsets and configs, and flags offsets that may differ from those at the restore time. */
 
 import { abbreviateList } from '#features/common/text/names-text.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { GroupsPart, Manifest } from '../../../operations/backup/manifest.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type Position, positionsAt } from './commits.ts';
 import type { RestoreDifference } from './differences.ts';
 import { addOffset, groupIn, type PlannedGroup } from './groups.ts';
 import type { PlannedTopic } from './plan.ts';
-import { timeText } from './time.ts';
 import type { TransactionOutcomes } from './transactions.ts';
 
 /** Older backups do not record a commit's transaction, which may be split if it is this close to the restore time. */

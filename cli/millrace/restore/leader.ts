@@ -8,7 +8,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { RestoreBatchesRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { RestoreBatchesResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { emptyBytes } from '#engine/protocol/types.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 export type StepTarget = Pick<RestoreBatchesRequest, 'topic' | 'partition' | 'source'>;
 

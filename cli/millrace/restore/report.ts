@@ -1,14 +1,15 @@
 /** What a restore prints: its plan first, and a summary at the end. */
 
 import { countText } from '#features/common/text/count-text.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { type CommonOptions, type Context, printable } from '../context.ts';
+import { timeText } from '#features/common/text/time.ts';
+import type { CommonOptions, Context } from '../context.ts';
 import { differenceText } from './differences.ts';
 import type { RestoreOutcome } from './execute.ts';
 import { holesOf } from './history.ts';
 import { groupNotes } from './notes.ts';
 import { contentsOf, type PlannedPartition, type PlannedTopic, type RestorePlan } from './plan.ts';
-import { timeText } from './time.ts';
 
 export class RestoreReport {
   private readonly context: Context;

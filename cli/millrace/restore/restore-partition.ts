@@ -5,7 +5,7 @@ import { backOff, defaultRetryTimeoutMs } from '#client/with-retries.ts';
 import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '#engine/protocol/records/old-batches.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { epochAt, epochsOf } from './history.ts';
 import { type StepTarget, sendToLeader } from './leader.ts';
 import { emptyBatch, markerBatch } from './made-batches.ts';

@@ -1,11 +1,11 @@
 /** Determines how a restored topic may differ from its state at the restore time. Pure. */
 
 import { abbreviateList } from '#features/common/text/names-text.ts';
+import { timeText } from '#features/common/text/time.ts';
 import type { ChosenTopic } from './choose.ts';
 import { type DifferenceKind, type RestoreDifference, rangeText } from './differences.ts';
 import { hasDiverged } from './history.ts';
 import { hasOldTimestamps, type PartitionRecords, type PlannedRecords } from './records.ts';
-import { timeText } from './time.ts';
 
 /** `atMs` is null for the newest state. */
 export function topicDifferences(topics: PlannedRecords['topics'], atMs: number | null): RestoreDifference[] {

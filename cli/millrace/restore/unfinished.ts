@@ -3,11 +3,11 @@ import type { Client } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
 import { abbreviateList } from '#features/common/text/names-text.ts';
-import type { Diagnostic } from '../doctor/advice.ts';
+import { timeText } from '#features/common/text/time.ts';
 import { readMark } from './progress-mark.ts';
-import { timeText } from './time.ts';
 
 /** Maps each non-internal topic to its `restoreKey` value, which is empty unless the topic is being restored. */
 export async function restoreMarks(client: Client): Promise<Map<string, string>> {

@@ -2,7 +2,7 @@ import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { type Corruption, isUnresolved, type PartitionOffsets } from '#engine/protocol/scrub-report.ts';
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { CommonOptions, Context, Row } from '../context.ts';
 import { askScrubber, offsetsText } from './ask-scrubber.ts';
 

@@ -1,7 +1,9 @@
 /** A test cluster with one process per node. It can run Millrace, Apache Kafka, or a mix of both. */
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatNode } from '#cli/millrace/cluster/prepare.ts';
+import { parseStorageArguments } from '#cli/kit/storage-arguments.ts';
+import { formatNode } from '#features/common/storage/format-node.ts';
 import { type ApacheKafka, startApacheKafka } from '../apache/apache-broker.ts';
 import type { KafkaRelease } from '../apache/apache-kafka.ts';
 import { informed } from '../clients/quorum-calls.ts';
@@ -133,7 +135,11 @@ export class ClusterNode {
 
   /** Formats the node like our `kafka-storage.sh format`, and takes the same flags. */
   async format(flags: readonly string[] = []): Promise<void> {
-    await formatNode(this.file, clusterId, flags);
+    await formatNode(
+      this.file,
+      clusterId,
+      parseStorageArguments(['format', '-t', clusterId, '-c', this.file, ...flags]),
+    );
   }
 
   /** Wipes and reformats the log directory. The node must be stopped. */

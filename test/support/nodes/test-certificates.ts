@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Credentials, makeAuthority, makeCertificate } from '#cli/millrace/certificates/issue.ts';
 import type { TlsMaterial } from '#engine/base/tls.ts';
+import { type Credentials, makeAuthority, makeCertificate } from '#features/common/certificates/issue.ts';
 import { makeTempDir } from './temp-dir.ts';
 
 /** A certificate authority for tests. It provides its certificates as strings and as files. */

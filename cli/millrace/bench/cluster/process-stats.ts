@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { installation } from '../../../kit/installation.ts';
+import { installation } from '#features/common/installation.ts';
 
 const congestionControlFile = '/proc/sys/net/ipv4/tcp_congestion_control';
 

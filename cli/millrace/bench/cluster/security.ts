@@ -14,9 +14,9 @@ import {
   aclResource,
   clusterName,
 } from '#engine/security/acl-codes.ts';
-import { connectTo } from '../../../kit/connect.ts';
-import { makeAuthority, makeCertificate } from '../../certificates/issue.ts';
-import type { LocalNode } from '../../cluster/layout.ts';
+import { makeAuthority, makeCertificate } from '#features/common/certificates/issue.ts';
+import { connectTo } from '#features/common/connect.ts';
+import type { LocalNode } from '#features/common/local-cluster/layout.ts';
 
 const host = '127.0.0.1';
 const grants = [

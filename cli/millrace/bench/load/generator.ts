@@ -1,7 +1,7 @@
 /** The main thread's handle on the load generator, whose worker threads share the partitions of a round. */
 
 import { Worker } from 'node:worker_threads';
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { assignThreads } from './assignment.ts';
 import { type Buckets, Histogram } from './histogram.ts';
 import { liveCell, liveCellCount } from './tally.ts';

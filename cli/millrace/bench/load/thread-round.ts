@@ -1,6 +1,6 @@
 /** One thread's share of a round: it produces to its own partitions, and consumes the same ones. */
 import { KnownCluster } from '#client/cluster.ts';
-import { clientSettings } from '../../../kit/connect.ts';
+import { clientSettings } from '#features/common/connect.ts';
 import { type ClientSet, splitRoundRobin } from './assignment.ts';
 import type { PrebuiltBatches } from './batches.ts';
 import { LoadConsumer } from './consumer.ts';

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { withRetries } from '#client/with-retries.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { CommandError } from '../../../kit/command-error.ts';
 import type { LocalNodes } from '../cluster/local-nodes.ts';
 import { chunksOf } from '../cluster/topics.ts';
 import { Histogram } from '../load/histogram.ts';

@@ -1,5 +1,5 @@
 /** Combines several result files into one report. */
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { BenchReport, Figures, Measurement, Round } from './report.ts';
 import { keyOf, mergeLatencies, totalOf } from './summary.ts';
 

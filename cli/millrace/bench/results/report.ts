@@ -2,7 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import * as json from '#engine/base/json-shapes.ts';
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Buckets } from '../load/histogram.ts';
 import { parseLines, reportOfLines } from './suite-lines.ts';
 

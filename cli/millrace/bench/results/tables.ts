@@ -1,6 +1,6 @@
 /** A report as tables, for the terminal and for the page. */
 import { countText } from '#features/common/text/count-text.ts';
-import { printable } from '../../context.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { formatNumber, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';
 import { keyOf, summaryOf, totalOf, valuesOf } from './summary.ts';

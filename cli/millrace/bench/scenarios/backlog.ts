@@ -1,6 +1,7 @@
 /** Consumers drain a backlog while the producers keep writing. */
+
+import { CommandError } from '#features/common/command-error.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { CommandError } from '../../../kit/command-error.ts';
 import { replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';
 import type { Runner } from './runner.ts';

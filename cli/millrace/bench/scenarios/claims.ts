@@ -1,7 +1,7 @@
 /** Workloads for which figures of Apache Kafka have been published. Those figures come from other hardware. */
 
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import { CommandError } from '../../../kit/command-error.ts';
 import { defaultWorkload, type Workload } from '../load/workload.ts';
 import type { Runner, Scenario } from './runner.ts';
 

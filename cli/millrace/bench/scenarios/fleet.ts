@@ -1,5 +1,5 @@
 /** An ordinary company's cluster: many topics and clients, small keyed batches, and consumer groups. */
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { Workload } from '../load/workload.ts';
 import type { TimingFlags, WorkloadFlags } from '../options.ts';
 import { formatNumber } from '../results/figures.ts';

@@ -1,6 +1,6 @@
 /** End-to-end latency at fixed rates, and the search for the highest rate that meets an SLO. */
 
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import type { BenchTarget } from '../cluster/target.ts';
 import { limits } from '../limits.ts';
 import { Histogram } from '../load/histogram.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import * as json from '#engine/base/json-shapes.ts';
-import { CommandError } from '../../../kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { limits } from '../limits.ts';
 import type { Payload, Workload } from '../load/workload.ts';
 import { readBytes, readText } from '../results/report.ts';

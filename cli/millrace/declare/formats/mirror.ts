@@ -1,6 +1,7 @@
 /** An entry of the section `mirrors`. Its fields are the flags of `millrace mirror create`. */
 import { InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '#engine/base/mirror.ts';
+import { exactDurationText, parseRate } from '#features/common/text/units.ts';
 import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
 import {
   checkedPattern,
@@ -12,7 +13,6 @@ import {
   parseStartTime,
 } from '../../mirror/options.ts';
 import { splitRegistryUrl } from '../../mirror/source.ts';
-import { exactDurationText, parseRate } from '../../units.ts';
 import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';

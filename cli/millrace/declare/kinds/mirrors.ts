@@ -6,6 +6,7 @@ import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { topicSelection } from '../../../../mirror/sync/selection.ts';
 import { definitionsIn, lacksMirroring, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
@@ -21,7 +22,6 @@ import {
 import { creationFailure, startFailure, untilStarted } from '../../../../operations/mirror/first-run.ts';
 import { mirrorProblems } from '../../../../operations/mirror/problems.ts';
 import { readMirrorStatus, skippedIn } from '../../../../operations/mirror/status.ts';
-import { CommandError } from '../../../kit/command-error.ts';
 import { checkKeptProperties, checkSameSource, connectSource, storedProperties } from '../../mirror/source.ts';
 import type { DeclaredMirror } from '../desired-state.ts';
 import { mirrorFields } from '../formats/mirror.ts';

@@ -4,10 +4,10 @@ import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
+import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { configValue } from '../../../../mirror/sync/described-topics.ts';
 import { checkNewMirror, initialDefinition } from '../../../../operations/mirror/definitions.ts';
-import { CommandError } from '../../../kit/command-error.ts';
 import { maxVersionOf } from '../source.ts';
 import { type DryRun, factorOf, finding, findingIfAny } from './findings.ts';
 

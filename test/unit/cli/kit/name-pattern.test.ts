@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommandError } from '#cli/kit/command-error.ts';
 import { namePattern, topicPattern } from '#cli/kit/name-pattern.ts';
+import { CommandError } from '#features/common/command-error.ts';
 
 test('Java regular expressions must match the whole name', () => {
   const fits = (text: string, name: string): boolean => namePattern(text).test(name);

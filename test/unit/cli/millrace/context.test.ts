@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitMsFor } from '#cli/millrace/context.ts';
+import { waitMsFor } from '#features/common/connect.ts';
 
 test('scripts wait for a broker until the API timeout, and interactive users for ten seconds', () => {
   assert.equal(waitMsFor(undefined, {}), undefined);

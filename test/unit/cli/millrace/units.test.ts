@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { type Command, InvalidArgumentError, type Option } from 'commander';
 import { Context } from '#cli/millrace/context.ts';
 import { makeProgram } from '#cli/millrace/main.ts';
-import { durationMs, exactDurationText, parseRate } from '#cli/millrace/units.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
+import { durationMs, exactDurationText, parseRate } from '#features/common/text/units.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 

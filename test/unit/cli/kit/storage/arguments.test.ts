@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UsageError } from '#cli/kit/command-error.ts';
-import { parseStorageArguments } from '#cli/kit/storage/arguments.ts';
+import { parseStorageArguments } from '#cli/kit/storage-arguments.ts';
+import { UsageError } from '#cli/kit/usage-error.ts';
 
 test('flags are accepted in their long and short forms', () => {
   const short = parseStorageArguments(['format', '-c', 'f', '-t', 'id', '-g', '-f', 'a=1', '-f', 'b=2', '-N']);

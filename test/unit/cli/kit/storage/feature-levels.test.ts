@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommandError } from '#cli/kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import {
   type FeatureFlags,
   featureDependencies,
   initialLevels,
   parseFeatureLevel,
   versionMapping,
-} from '#cli/kit/storage/feature-levels.ts';
+} from '#features/common/storage/feature-levels.ts';
 
 const flags = (features: readonly string[], rest: Partial<FeatureFlags> = {}): FeatureFlags => ({
   release: undefined,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommandError } from '#cli/kit/command-error.ts';
-import { parseInitialControllers } from '#cli/kit/storage/initial-controllers.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { parseInitialControllers } from '#features/common/storage/initial-controllers.ts';
 
 const one = 'JEXY6aqzQY-32P5TStzaFg';
 const two = 'MvDxzVmcRsaTz33bUuRU6A';

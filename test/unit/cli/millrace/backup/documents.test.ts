@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { CommandError } from '#cli/kit/command-error.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import {
   DamagedBackup,
   decodeDocument,

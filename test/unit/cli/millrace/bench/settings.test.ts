@@ -7,8 +7,8 @@ import { InvalidArgumentError } from 'commander';
 import { slo } from '#cli/millrace/bench/options.ts';
 import { parseWorkload, readWorkloadFile } from '#cli/millrace/bench/scenarios/openmessaging.ts';
 import { workloadOf } from '#cli/millrace/bench/settings.ts';
-import { durationIn, size } from '#cli/millrace/units.ts';
 import { CommandError } from '#features/common/command-error.ts';
+import { durationIn, size } from '#features/common/text/units.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 

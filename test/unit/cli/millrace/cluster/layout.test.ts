@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CommandError } from '#cli/kit/command-error.ts';
-import { bootstrapServers, initialControllers, layOut, layoutProperties } from '#cli/millrace/cluster/layout.ts';
 import { clusterOptions } from '#cli/millrace/cluster/options.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import {
+  bootstrapServers,
+  initialControllers,
+  layOut,
+  layoutProperties,
+} from '#features/common/local-cluster/layout.ts';
 
 test('nodes have both roles unless the cluster has dedicated controllers', () => {
   const combined = layOut({ brokers: 3, controllers: 0, basePort: 9092 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { CommandError } from '#cli/kit/command-error.ts';
-import { prepareCluster } from '#cli/millrace/cluster/prepare.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { prepareCluster } from '#features/common/local-cluster/prepare.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 const checkpoint = '__cluster_metadata-0/00000000000000000000-0000000000.checkpoint';

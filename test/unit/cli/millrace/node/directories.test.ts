@@ -3,9 +3,9 @@ import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:f
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { formatNode } from '#cli/millrace/cluster/prepare.ts';
 import { asOwnerOf } from '#cli/millrace/node/directories.ts';
 import { lockDirectory } from '#engine/io/directory-lock.ts';
+import { formatNode } from '#features/common/storage/format-node.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 const service = 54_321;
@@ -32,7 +32,7 @@ test("root formats as the parent directory's owner, and a root-owned directory i
     },
   });
   t.after(() => hooks.deregister());
-  await formatNode(file, 'kfY6lnn8QhWZ0eeGolFNqg', [], (format) => asOwnerOf(data, format));
+  await formatNode(file, 'kfY6lnn8QhWZ0eeGolFNqg', {}, (format) => asOwnerOf(data, format));
   assert.deepEqual(
     [data, join(data, 'meta.properties')].map((path) => statSync(path).uid),
     [service, service],

@@ -6,9 +6,9 @@ import { adaptToCluster, retentionRisks } from '#cli/millrace/restore/configs.ts
 import { historyOf, mergeHistories } from '#cli/millrace/restore/history.ts';
 import { borrowable } from '#cli/millrace/restore/instant-restore.ts';
 import { markText, readMark } from '#cli/millrace/restore/progress-mark.ts';
-import { readTime } from '#cli/millrace/restore/time.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { firstProducerId } from '#features/common/producer-ids.ts';
+import { readTime } from '#features/common/text/time.ts';
 import type { BackupDestination } from '../../../../../operations/backup/destination.ts';
 import type { Manifest, PartitionEntry, SegmentEntry, TopicEntry } from '../../../../../operations/backup/manifest.ts';
 

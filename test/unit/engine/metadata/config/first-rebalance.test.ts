@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { layOut, layoutProperties as ofCluster } from '#cli/millrace/cluster/layout.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
+import { layOut, layoutProperties as ofCluster } from '#features/common/local-cluster/layout.ts';
 import { repositoryRoot } from '#tools/source-files.ts';
 import { embeddedProperties as ofTest } from '../../../../../embed/properties.ts';
 

@@ -1,4 +1,4 @@
-import { CommandError } from '../../kit/command-error.ts';
+import { CommandError } from '../command-error.ts';
 
 const form =
   /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i;

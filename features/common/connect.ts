@@ -71,3 +71,15 @@ function isRetriableConnectError(error: NoResponse): boolean {
   const cause = error.cause as NodeJS.ErrnoException | undefined;
   return error.reason !== 'malformed' && error.reason !== 'insecure' && cause?.syscall !== 'getaddrinfo';
 }
+
+/**
+ * How long to wait for a broker at a terminal: short enough to fail quickly, but long enough for a node to start.
+ * Scripts wait for the full call timeout.
+ */
+const waitAtTerminalMs = 10_000;
+
+/** How long to wait for a broker. Returns undefined if the client's call timeout applies. */
+export function waitMsFor(seconds: number | undefined, stderr: object): number | undefined {
+  if (seconds !== undefined) return Math.round(1000 * seconds);
+  return 'isTTY' in stderr && stderr.isTTY === true ? waitAtTerminalMs : undefined;
+}

@@ -1,6 +1,6 @@
 /** Line-oriented command output. */
 import type { Writable } from 'node:stream';
-import type { Streams } from './command.ts';
+import type { Streams } from './streams.ts';
 
 /** Writes a line followed by a newline. */
 export type PrintLine = (line: string) => void;

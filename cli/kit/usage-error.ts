@@ -1,10 +1,5 @@
 import { CommandError } from '#features/common/command-error.ts';
 
-export { CommandError };
-
-/** Invalid settings, detected before the command has done anything. */
-export class SettingsError extends CommandError {}
-
 /** An invalid command line; the usage is shown with the message. */
 export class UsageError extends CommandError {
   readonly usage: string;

@@ -1,19 +1,14 @@
 /** The command line of `kafka-storage.sh`. */
-import { type Argument, type Program, parseProgram } from '../argument-parser.ts';
+
+import type { FormatOptions } from '#features/common/storage/format-plan.ts';
+import { type Argument, type Program, parseProgram } from './argument-parser.ts';
 
 export type CommandName = 'info' | 'format' | 'version-mapping' | 'feature-dependencies' | 'random-uuid';
 
-export interface StorageArguments {
+export interface StorageArguments extends FormatOptions {
   readonly command: CommandName;
   readonly config: string;
-  readonly clusterId: string;
-  readonly scram: readonly string[];
   readonly ignoreFormatted: boolean;
-  readonly release: string | undefined;
-  readonly features: readonly string[];
-  readonly standalone: boolean;
-  readonly noInitialControllers: boolean;
-  readonly initialControllers: string | undefined;
 }
 
 const config: Argument = {

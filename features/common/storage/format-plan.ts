@@ -2,10 +2,20 @@
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { QuorumFormat } from '#engine/quorum/kraft-storage.ts';
 import { CommandError } from '../command-error.ts';
-import type { StorageArguments } from './arguments.ts';
 import { type InitialLevels, initialLevels, parseFeatureLevel } from './feature-levels.ts';
 import { type InitialUser, parseInitialUser } from './first-users.ts';
 import { parseInitialControllers } from './initial-controllers.ts';
+
+/** The flags of `kafka-storage.sh format`, as they were typed. */
+export interface FormatOptions {
+  readonly clusterId: string;
+  readonly scram: readonly string[];
+  readonly release: string | undefined;
+  readonly features: readonly string[];
+  readonly standalone: boolean;
+  readonly noInitialControllers: boolean;
+  readonly initialControllers: string | undefined;
+}
 
 export interface FormatPlan {
   readonly clusterId: string;
@@ -18,27 +28,27 @@ export interface FormatPlan {
 const scramSince = 11;
 
 /** Throws CommandError. */
-export function planFormat(config: BrokerConfig, args: StorageArguments): FormatPlan {
-  const users = args.scram.map(parseInitialUser);
-  const features = args.features.map(parseFeatureLevel);
-  const quorum = planQuorum(config, args);
-  const saysHow = args.standalone || args.noInitialControllers || args.initialControllers !== undefined;
+export function planFormat(config: BrokerConfig, options: FormatOptions): FormatPlan {
+  const users = options.scram.map(parseInitialUser);
+  const features = options.features.map(parseFeatureLevel);
+  const quorum = planQuorum(config, options);
+  const saysHow = options.standalone || options.noInitialControllers || options.initialControllers !== undefined;
   const isDynamic = config.voters.length === 0 && saysHow;
-  const levels = initialLevels({ release: args.release, features, isDynamic });
+  const levels = initialLevels({ release: options.release, features, isDynamic });
   if (users.length > 0 && levels.metadataVersion < scramSince) {
     throw new CommandError('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
-  return { clusterId: args.clusterId, quorum, levels, users };
+  return { clusterId: options.clusterId, quorum, levels, users };
 }
 
-function planQuorum(config: BrokerConfig, args: StorageArguments): QuorumFormat {
+function planQuorum(config: BrokerConfig, options: FormatOptions): QuorumFormat {
   const listener = config.controllerListenerNames[0];
   const voters =
-    args.initialControllers === undefined ? null : parseInitialControllers(args.initialControllers, listener);
-  if (args.standalone && !config.isController) {
+    options.initialControllers === undefined ? null : parseInitialControllers(options.initialControllers, listener);
+  if (options.standalone && !config.isController) {
     throw new CommandError('You can only use --standalone on a controller.');
   }
-  if (config.voters.length > 0 && (args.standalone || voters !== null)) {
+  if (config.voters.length > 0 && (options.standalone || voters !== null)) {
     throw new CommandError(
       'You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. ' +
         'If you want to use dynamic quorum, please remove controller.quorum.voters and specify ' +
@@ -46,12 +56,12 @@ function planQuorum(config: BrokerConfig, args: StorageArguments): QuorumFormat 
     );
   }
   if (voters !== null) return { kind: 'initial-controllers', voters };
-  if (args.standalone) {
+  if (options.standalone) {
     const { host, port } = config.advertisedControllerListeners[0];
     const endpoints = [{ name: listener, host: host === '' ? 'localhost' : host, port }];
     return { kind: 'standalone', endpoints };
   }
-  if (config.isController && config.voters.length === 0 && !args.noInitialControllers) {
+  if (config.isController && config.voters.length === 0 && !options.noInitialControllers) {
     throw new CommandError(
       'Because controller.quorum.voters is not set on this controller, you must specify one of the following: ' +
         '--standalone, --initial-controllers, or --no-initial-controllers.\n' +

@@ -1,14 +1,12 @@
 /** The files of a local cluster: a properties file and a formatted directory for each node. */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DirectoryLockError, lockDirectories } from '#engine/io/directory-lock.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { randomDirectoryId, randomUuid } from '#engine/protocol/uuid.ts';
-import { CommandError } from '../../kit/command-error.ts';
-import { readBrokerConfig } from '../../kit/properties-file.ts';
-import { parseStorageArguments } from '../../kit/storage/arguments.ts';
-import { format, type RunAs } from '../../kit/storage/format.ts';
-import { planFormat } from '../../kit/storage/format-plan.ts';
+import { CommandError } from '../command-error.ts';
+import { formatNode } from '../storage/format-node.ts';
 import {
   type ClusterShape,
   clusterLimits,
@@ -87,21 +85,9 @@ async function prepareNode(
     nodes,
     new Map(Object.entries(facts.directoryIds).map(([id, uuid]) => [+id, uuid])),
   );
-  const how = node.isController ? ['--initial-controllers', voters] : ['--no-initial-controllers'];
-  await formatNode(file, facts.clusterId, how);
+  const quorum = node.isController ? { initialControllers: voters } : { noInitialControllers: true };
+  await formatNode(file, facts.clusterId, quorum);
   return { ...node, file, directory };
-}
-
-/** Formats the directories of a node that are not formatted yet, with flags of `kafka-storage.sh format`. Throws CommandError. */
-export async function formatNode(
-  file: string,
-  clusterId: string,
-  flags: readonly string[],
-  runAs?: RunAs,
-): Promise<void> {
-  const args = parseStorageArguments(['format', '-t', clusterId, '-c', file, ...flags]);
-  const config = readBrokerConfig(file);
-  await format(config, planFormat(config, args), true, () => {}, runAs);
 }
 
 /** Empties a directory only if it holds a stopped local cluster. */

@@ -1,6 +1,6 @@
 /** The syntax of durations, sizes and rates in all `millrace` commands. The parsers throw InvalidArgumentError. */
 import { InvalidArgumentError } from 'commander';
-import { sizeText } from '#features/common/text/size-text.ts';
+import { sizeText } from './size-text.ts';
 
 type Parser = (text: string) => number;
 type TimeUnit = keyof typeof unitMs;

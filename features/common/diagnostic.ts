@@ -1,0 +1,5 @@
+/** A problem that `status` and `doctor` report, and what to do about it. */
+export interface Diagnostic {
+  readonly what: string;
+  readonly advice: string;
+}

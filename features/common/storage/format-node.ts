@@ -1,0 +1,23 @@
+import { readBrokerConfig } from '../properties-file.ts';
+import { format, type RunAs } from './format.ts';
+import { type FormatOptions, planFormat } from './format-plan.ts';
+
+const defaults: Omit<FormatOptions, 'clusterId'> = {
+  scram: [],
+  release: undefined,
+  features: [],
+  standalone: false,
+  noInitialControllers: false,
+  initialControllers: undefined,
+};
+
+/** Formats those directories of a node that are not formatted yet. Throws CommandError. */
+export async function formatNode(
+  file: string,
+  clusterId: string,
+  options: Partial<FormatOptions>,
+  runAs?: RunAs,
+): Promise<void> {
+  const config = readBrokerConfig(file);
+  await format(config, planFormat(config, { ...defaults, ...options, clusterId }), true, () => {}, runAs);
+}

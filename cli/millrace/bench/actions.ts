@@ -5,14 +5,8 @@ import { CommandError } from '#features/common/command-error.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
-import {
-  defaultTiming,
-  fleetTiming,
-  neighbourTiming,
-  type TargetFlags,
-  type TimingFlags,
-  type WorkloadFlags,
-} from './options.ts';
+import type { TargetFlags, TimingFlags, WorkloadFlags } from './flags.ts';
+import { defaultTiming, fleetTiming, neighbourTiming } from './options.ts';
 import { baseFor, present } from './output.ts';
 import { stressTest } from './partitions/stress-test.ts';
 import { compared, concatenated, merged } from './results/combine.ts';

@@ -2,72 +2,15 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { clusterLimits } from '#features/common/local-cluster/layout.ts';
 import { durationIn, size } from '#features/common/text/units.ts';
-import { type CommonOptions, collect, wholeNumber } from '../context.ts';
+import { collect, wholeNumber } from '../context.ts';
 import { limits } from './limits.ts';
-import { defaultWorkload, type Workload } from './load/workload.ts';
+import { defaultWorkload } from './load/workload.ts';
 import type { Slo } from './scenarios/latency.ts';
 
 export const defaultTiming = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
 /** A round covers two offset commits of each group. */
 export const fleetTiming = { seconds: 10, rounds: 5, warmUpSeconds: 30 };
 export const neighbourTiming = { seconds: 4, rounds: 5, warmUpSeconds: 15 };
-export const tenantNames = [
-  'bulk',
-  'cold-reads',
-  'reconnects',
-  'metadata',
-  'list-offsets',
-  'short-lived',
-  'compaction',
-] as const;
-export type TenantName = (typeof tenantNames)[number];
-
-export interface TargetFlags extends CommonOptions {
-  readonly against?: string;
-  readonly againstConfig?: string;
-  readonly home?: string;
-  readonly againstHome?: string;
-  readonly security?: 'tls' | 'none';
-  readonly names?: readonly string[];
-  readonly nodes?: number;
-  readonly dir?: string;
-  readonly override?: readonly string[];
-  readonly topicPrefix: string;
-  readonly maxDisk?: number;
-  readonly yes?: boolean;
-  readonly out?: string | false;
-}
-
-export interface TimingFlags {
-  readonly seconds?: number;
-  readonly rounds?: number;
-  readonly warmUp?: number;
-  readonly againstWarmUp?: number;
-  readonly threads?: number;
-  readonly startAt?: number;
-}
-
-export interface WorkloadFlags {
-  readonly recordSize?: number;
-  readonly batchSize?: number;
-  readonly linger?: number;
-  readonly compression?: Workload['compression'];
-  readonly payload?: string;
-  readonly payloadLines?: string;
-  readonly keys?: boolean;
-  readonly acks?: 'all' | '-1' | '1' | '0';
-  readonly idempotence?: boolean;
-  readonly inFlight?: number;
-  readonly topics?: number;
-  readonly partitions?: number;
-  readonly replicas?: number;
-  readonly topicConfig?: readonly string[];
-  readonly producers?: number;
-  readonly consumers?: number;
-  readonly rate?: number;
-  readonly slo?: Slo;
-  readonly workload?: string;
-}
 
 export function withClusterOptions(command: Command, defaultNodes: number): Command {
   const nodes = `without --server: how many nodes to start (default: ${defaultNodes})`;

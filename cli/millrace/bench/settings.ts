@@ -7,9 +7,9 @@ import { waitMsFor } from '#features/common/connect.ts';
 import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import { startScriptOf } from './cluster/local-nodes.ts';
 import { fixedConfigs } from './cluster/topics.ts';
+import type { TargetFlags, TimingFlags, WorkloadFlags } from './flags.ts';
 import { limits } from './limits.ts';
 import { defaultWorkload, type Workload } from './load/workload.ts';
-import type { TargetFlags, TimingFlags, WorkloadFlags } from './options.ts';
 import { readBytes, readText } from './results/report.ts';
 import type { SessionOptions } from './session.ts';
 

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { durationIn, size } from '#features/common/text/units.ts';
+import { tenantNames } from '../bench/flags.ts';
 import { limits } from '../bench/limits.ts';
 import {
   decimal,
@@ -7,7 +8,6 @@ import {
   neighbourTiming,
   replicasOption,
   sloOption,
-  tenantNames,
   withClusterOptions,
   withFleetOptions,
   withSecurityOption,

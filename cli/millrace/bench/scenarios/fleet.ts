@@ -1,7 +1,7 @@
 /** An ordinary company's cluster: many topics and clients, small keyed batches, and consumer groups. */
 import { CommandError } from '#features/common/command-error.ts';
+import type { TimingFlags, WorkloadFlags } from '../flags.ts';
 import type { Workload } from '../load/workload.ts';
-import type { TimingFlags, WorkloadFlags } from '../options.ts';
 import { formatNumber } from '../results/figures.ts';
 import { workloadOf } from '../settings.ts';
 import { highestPassingFrom, searchOn } from './latency.ts';

@@ -1,8 +1,8 @@
 /** The latency of a small topic, alone and beside one other tenant at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchTarget } from '../cluster/target.ts';
+import { type TenantName, tenantNames } from '../flags.ts';
 import { defaultWorkload, type Workload } from '../load/workload.ts';
-import { type TenantName, tenantNames } from '../options.ts';
 import { formatNumber } from '../results/figures.ts';
 import type { Figures } from '../results/report.ts';
 import { summaryOf } from '../results/summary.ts';

@@ -9,8 +9,8 @@ import { batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { inParallel } from '#features/common/in-parallel.ts';
 import { evictTopic } from '../cluster/page-cache.ts';
+import type { TenantName } from '../flags.ts';
 import { initProducerId } from '../load/producer.ts';
-import type { TenantName } from '../options.ts';
 import type { TenantClient, TenantRound } from './tenant-client.ts';
 
 export interface TenantLoad {

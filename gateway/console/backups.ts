@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { type ObjectStore, StoreError } from '#engine/base/object-store.ts';
 import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import type { BackupDestination } from '#features/backup/format/destination.ts';
+import { EncryptedBackup } from '#features/backup/format/documents.ts';
+import type { Manifest } from '#features/backup/format/manifest.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { inParallel } from '#features/common/in-parallel.ts';
-import type { BackupDestination } from '../../operations/backup/destination.ts';
-import { EncryptedBackup } from '../../operations/backup/documents.ts';
-import type { Manifest } from '../../operations/backup/manifest.ts';
 import { sumOf } from '../../operations/balance/model.ts';
 import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
@@ -73,7 +73,7 @@ class BackupList {
     if (!address.includes('://') && !existsSync(address))
       return { address, problem: "The directory does not exist on the gateway's machine." };
     const { openAddress, withOverrides } = await import('#engine/buckets/open-address.ts');
-    const { BackupDestination } = await import('../../operations/backup/destination.ts');
+    const { BackupDestination } = await import('#features/backup/format/destination.ts');
     let objects: ObjectStore | undefined;
     try {
       objects = await openAddress(this.address, withOverrides(this.address, this.properties).properties);

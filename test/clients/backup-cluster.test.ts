@@ -9,7 +9,7 @@ import { setGroupOffsets } from '#client/groups.ts';
 import { listAll } from '#engine/base/object-store.ts';
 import { openAddress } from '#engine/buckets/open-address.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { BackupDestination, storedSegment } from '../../operations/backup/destination.ts';
+import { BackupDestination, storedSegment } from '#features/backup/format/destination.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';

@@ -6,16 +6,16 @@ import { StoreError } from '#engine/base/object-store.ts';
 import type { SegmentStore } from '#engine/base/segment-store.ts';
 import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
+import { BackupMetrics } from '#features/backup/backup-metrics.ts';
+import { type BackupResult, type CreateOptions, createBackup } from '#features/backup/create.ts';
+import type { BackupDestination } from '#features/backup/format/destination.ts';
 import { CommandError, SettingsError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import type { BackupDestination } from '../../../operations/backup/destination.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
 import { Progress } from '../progress.ts';
-import { BackupMetrics } from './backup-metrics.ts';
-import { type BackupResult, type CreateOptions, createBackup } from './create.ts';
 import { type Properties, type StoreFlags, withDestination } from './open-destination.ts';
 
 /** Suits a daily backup, with two hours of slack. */

@@ -1,19 +1,19 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
 import { isReadOnlyError } from '#engine/base/object-store.ts';
+import { type BackupDestination, folders } from '#features/backup/format/destination.ts';
+import { DamagedBackup } from '#features/backup/format/documents.ts';
+import { Lock } from '#features/backup/locks.ts';
+import { prune as prunePlace } from '#features/backup/prune.ts';
+import { Verifier } from '#features/backup/verify.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { type BackupDestination, folders } from '../../../operations/backup/destination.ts';
-import { DamagedBackup } from '../../../operations/backup/documents.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context, Row } from '../context.ts';
 import { Progress } from '../progress.ts';
-import { Lock } from './locks.ts';
 import { type StoreFlags, withBackups } from './open-destination.ts';
-import { prune as prunePlace } from './prune.ts';
-import { Verifier } from './verify.ts';
 
 /** The limit per backup in terminal output. */
 const maxFaultsShown = 20;

@@ -1,12 +1,12 @@
 import type { ObjectStore } from '#engine/base/object-store.ts';
 import { StoreError } from '#engine/base/object-store.ts';
 import { openAddress, withKmsKey, withOverrides } from '#engine/buckets/open-address.ts';
+import { checkKey, readKeyFile } from '#features/backup/encryption-key.ts';
+import { BackupDestination } from '#features/backup/format/destination.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { printable } from '#features/common/text/printable.ts';
-import { BackupDestination } from '../../../operations/backup/destination.ts';
 import type { Context } from '../context.ts';
-import { checkKey, readKeyFile } from './encryption-key.ts';
 
 export type Properties = ReadonlyMap<string, string>;
 

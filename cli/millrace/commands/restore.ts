@@ -33,6 +33,6 @@ export function addRestore(backup: Command, context: Context): void {
     .option('--skip-active-groups', 'skip groups that have active members')
     .option('--keep-retention', 'do not raise retention limits that would delete restored records')
     .action(async (_options: object, command: Command) => {
-      await (await import('../restore/command.ts')).restore(command, context);
+      await (await import('../backup/restore-command.ts')).restore(command, context);
     });
 }

@@ -1,8 +1,8 @@
 /** The checks whose findings `millrace status` prints as warnings. */
 import type { Client } from '#client/client.ts';
+import { unfinishedRestores } from '#features/backup/restore/unfinished.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { mirrorWarnings } from '../mirror/warnings.ts';
-import { unfinishedRestores } from '../restore/unfinished.ts';
 import { corruptionWarnings } from '../scrub/warnings.ts';
 import { unwritableDirectories } from './disk-status.ts';
 import { listenerWarnings, schemaWarnings } from './gateway-status.ts';

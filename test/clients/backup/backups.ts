@@ -1,13 +1,13 @@
 /** Takes backups in this process, and reads their contents. */
 import assert from 'node:assert/strict';
-import { type CreateOptions, createBackup } from '#cli/millrace/backup/create.ts';
-import { Verifier } from '#cli/millrace/backup/verify.ts';
 import type { Client } from '#client/client.ts';
 import { type ConsumerRecord, readRecords } from '#client/read-records.ts';
 import { readAll } from '#engine/base/object-store.ts';
 import { TransactionIndex } from '#engine/log/transaction-index.ts';
-import { BackupDestination, storedSegment } from '../../../operations/backup/destination.ts';
-import type { Manifest, PartitionEntry } from '../../../operations/backup/manifest.ts';
+import { type CreateOptions, createBackup } from '#features/backup/create.ts';
+import { BackupDestination, storedSegment } from '#features/backup/format/destination.ts';
+import type { Manifest, PartitionEntry } from '#features/backup/format/manifest.ts';
+import { Verifier } from '#features/backup/verify.ts';
 import { MemoryBucket } from '../../support/worlds/memory-bucket.ts';
 
 export interface ReadPartition {

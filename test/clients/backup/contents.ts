@@ -18,7 +18,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
-import { offsetAt } from '../../../operations/backup/manifest.ts';
+import { offsetAt } from '#features/backup/format/manifest.ts';
 import { isLongRun } from '../../support/nodes/run-length.ts';
 import { ownAuthentication } from '../../support/nodes/sasl-properties.ts';
 import { eventually, until } from '../../support/nodes/until.ts';

@@ -6,12 +6,12 @@ import { existsSync, globSync, mkdirSync, readFileSync, statSync, utimesSync, wr
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { pinBackup } from '#cli/millrace/backup/locks.ts';
-import { prune } from '#cli/millrace/backup/prune.ts';
-import { Verifier } from '#cli/millrace/backup/verify.ts';
 import { StoreError } from '#engine/base/object-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
-import { BackupDestination, folders } from '../../../operations/backup/destination.ts';
+import { BackupDestination, folders } from '#features/backup/format/destination.ts';
+import { pinBackup } from '#features/backup/locks.ts';
+import { prune } from '#features/backup/prune.ts';
+import { Verifier } from '#features/backup/verify.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { killOnExit } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';

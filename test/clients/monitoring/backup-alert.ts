@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { BackupMetrics } from '#cli/millrace/backup/backup-metrics.ts';
 import { rulesFile } from '#cli/millrace/dashboards/alerts.ts';
-import type { Manifest } from '../../../operations/backup/manifest.ts';
+import { BackupMetrics } from '#features/backup/backup-metrics.ts';
+import type { Manifest } from '#features/backup/format/manifest.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { Scrape } from '../../support/nodes/read-metrics.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import type { DifferenceKind, RestoreDifference } from '#cli/millrace/restore/differences.ts';
+import type { DifferenceKind, RestoreDifference } from '#features/backup/restore/differences.ts';
 
 export interface ModelRecord {
   readonly offset: number;

@@ -1,11 +1,11 @@
 /** A single-node cluster, with helpers to run the model's commands and read its contents. */
 import assert from 'node:assert/strict';
-import type { RestoreDifference } from '#cli/millrace/restore/differences.ts';
 import { type Client, connect } from '#client/client.ts';
 import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { groupOffsets } from '#client/groups.ts';
 import { readStored } from '#client/read-stored.ts';
 import { withRetries } from '#client/with-retries.ts';
+import type { RestoreDifference } from '#features/backup/restore/differences.ts';
 import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { TestCluster } from '../../../support/nodes/cluster.ts';
 import { startMillrace } from '../../../support/nodes/millrace.ts';

@@ -1,0 +1,40 @@
+/** Reads the cluster state that a backup holds besides topics and groups. */
+import { describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { throwIfError } from '#client/errors.ts';
+import { allQuotas } from '#client/quotas.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import type { AccessPart, UserCredential } from './format/manifest.ts';
+
+export const noAccess: AccessPart = { acls: null, users: [], quotas: [] };
+
+/** Throws KafkaError. */
+export async function readAccess(client: Client, warn: (text: string) => void): Promise<AccessPart> {
+  const request = { users: null, includeKeys: true as const };
+  const response = await client.call(apiKey.DescribeUserScramCredentials, request);
+  throwIfError(response.errorCode, 'SCRAM users', response.errorMessage);
+  const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+  const users: UserCredential[] = [];
+  for (const { user: name, credentialInfos } of response.results) {
+    for (const { mechanism, iterations, ...keys } of credentialInfos) {
+      if (keys.salt === undefined || keys.storedKey === undefined || keys.serverKey === undefined) {
+        warn('SCRAM users are left out: this broker does not export their keys');
+      } else {
+        const [salt, storedKey, serverKey] = [base64(keys.salt), base64(keys.storedKey), base64(keys.serverKey)];
+        users.push({ name, mechanism, iterations, salt, storedKey, serverKey });
+      }
+    }
+  }
+  return { acls: await describeAcls(client), users, quotas: await allQuotas(client) };
+}
+
+/** The highest producer ID of any transactional ID, or -1. Throws KafkaError. */
+export async function highestTransactionalProducer(client: Client): Promise<bigint> {
+  let highest = -1n;
+  for (const node of await client.admin.nodes()) {
+    const response = await client.call(apiKey.ListTransactions, {}, { node });
+    throwIfError(response.errorCode, 'ListTransactions');
+    for (const { producerId } of response.transactionStates) if (producerId > highest) highest = producerId;
+  }
+  return highest;
+}

@@ -1,0 +1,91 @@
+/**
+ * Finds resources that the backup's user is not authorized to see. Brokers silently omit them from listings, but reject
+ * a request that names one, whether or not it exists.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { describeAcls } from '#client/acls.ts';
+import type { Client } from '#client/client.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
+import { deniedTopics, deniedTransactionalIds } from '#client/listing.ts';
+import { transactionTopic } from '#engine/broker/transaction-requests.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { aclPermission, aclResource } from '#engine/security/acl-codes.ts';
+import { abbreviateList } from '../common/text/names-text.ts';
+import { topicPattern } from './topic-patterns.ts';
+
+export interface HiddenResources {
+  /** Selected topics that are known to be omitted. */
+  readonly topics: readonly string[];
+  /** For the manifest. */
+  readonly warnings: readonly string[];
+}
+
+/** Throws KafkaError. */
+export async function findHidden(client: Client, selection: readonly string[] | null): Promise<HiddenResources> {
+  const acls = await describeAcls(client).catch((error: unknown) => {
+    if (error instanceof KafkaError && error.code === errorCode.CLUSTER_AUTHORIZATION_FAILED) return 'denied' as const;
+    throw error;
+  });
+  if (acls === null) return { topics: [], warnings: [] };
+  // Only a wildcard ACL can allow an unused name, and only DENY entries create exceptions to it.
+  const unused = `millrace-backup-probe-${randomBytes(4).toString('hex')}`;
+  const probes = (type: number): string[] => {
+    const denials =
+      acls === 'denied'
+        ? []
+        : acls.filter((acl) => acl.resourceType === type && acl.permissionType === aclPermission.deny);
+    return [...new Set([unused, ...denials.map(({ resourceName }) => resourceName)])];
+  };
+  const warnings: string[] = [];
+  let topics: string[] = [];
+  if (acls === 'denied') {
+    const patterns = selection ?? ['*'];
+    const denied = await deniedTopics(
+      client,
+      patterns.map((each) => each.replaceAll('*', unused)),
+    );
+    topics = denied.filter((name) => !name.includes(unused));
+    const open = denied.filter((name) => name.includes(unused)).map((name) => name.replaceAll(unused, '*'));
+    if (open.length > 0)
+      warnings.push(`topics that match ${abbreviateList(open)} may be left out: the user may not describe them all`);
+    // Describe on the cluster would list all groups.
+    if (await isGroupDenied(client, unused)) {
+      warnings.push('share groups and the types of groups may be left out: the user may not describe all groups');
+    }
+  } else if ((await deniedTopics(client, probes(aclResource.Topic))).length > 0) {
+    const patterns = (selection ?? ['*']).map(topicPattern);
+    const wanted = (await hostedTopics(client)).filter((name) => patterns.some((pattern) => pattern.test(name)));
+    topics = await deniedTopics(client, wanted);
+  }
+  if (topics.length > 0)
+    warnings.unshift(`these topics are left out, because the user may not describe them: ${abbreviateList(topics)}`);
+  if (await isTransactionDenied(client, probes(aclResource.TransactionalId))) {
+    warnings.push('a transaction may be included only in part: the user may not describe all transactional IDs');
+  }
+  return { topics, warnings };
+}
+
+/** DescribeLogDirs needs only Describe on the cluster, and names every topic. */
+async function hostedTopics(client: Client): Promise<string[]> {
+  const names = new Set<string>();
+  for (const node of await client.admin.nodes()) {
+    const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node });
+    throwIfError(response.errorCode, 'DescribeLogDirs');
+    for (const { topics } of response.results) for (const { name } of topics) names.add(name);
+  }
+  return [...names].filter((name) => !isSystemTopic(name));
+}
+
+/** Any broker will do, because authorization precedes the coordinator check. */
+async function isGroupDenied(client: Client, group: string): Promise<boolean> {
+  const { groups } = await client.call(apiKey.DescribeGroups, { groups: [group] });
+  return groups.some((each) => each.errorCode === errorCode.GROUP_AUTHORIZATION_FAILED);
+}
+
+async function isTransactionDenied(client: Client, transactionalIds: string[]): Promise<boolean> {
+  if ((await client.admin.findTopic(transactionTopic)) === null) return false;
+  return (await deniedTransactionalIds(client, transactionalIds)).length > 0;
+}

@@ -1,4 +1,4 @@
-/** Tests the lease on a real node. test/unit/operations/lease covers expiry and races on a simulated clock. */
+/** Tests the lease on a real node. test/unit/features/common/lease covers expiry and races on a simulated clock. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,17 +1,17 @@
 import { type Command, Option } from 'commander';
-import { CommandError } from '#features/common/command-error.ts';
-import { durationIn, durationMs, parseRate } from '#features/common/text/units.ts';
-import { balanceContinuously } from '../../../operations/balance/continuous.ts';
-import { amountText, moveSentence, planJson, unmetGoals } from '../../../operations/balance/explain.ts';
-import { type BalancePlan, measures } from '../../../operations/balance/model.ts';
-import { balanceOnce, planFor, planSummary } from '../../../operations/balance/once.ts';
+import { balanceContinuously } from '#features/balance/continuous.ts';
+import { amountText, moveSentence, planJson, unmetGoals } from '#features/balance/explain.ts';
+import { type BalancePlan, measures } from '#features/balance/model.ts';
+import { balanceOnce, planFor, planSummary } from '#features/balance/once.ts';
 import {
   defaultSlowestResponseMs,
   defaultTolerancePercent,
   type MoveFlags,
   runSettings,
   warnOfOwnThrottles,
-} from '../../../operations/balance/session.ts';
+} from '#features/balance/session.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { durationIn, durationMs, parseRate } from '#features/common/text/units.ts';
 import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { withCluster } from './with-cluster.ts';

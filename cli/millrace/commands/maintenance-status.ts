@@ -3,6 +3,9 @@ import type { Client } from '#client/client.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import type { QuorumMember } from '#client/quorum.ts';
 import { listReassignments } from '#client/reassignments.ts';
+import { isMarkedRate } from '#features/balance/marked-throttle.ts';
+import { votersIn } from '#features/balance/nodes/safety.ts';
+import { readDisks } from '#features/balance/survey.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
 import { holderText } from '#features/common/lease/holder.ts';
 import { type LeaseStatus, readLease } from '#features/common/lease/status.ts';
@@ -10,9 +13,6 @@ import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import { throttledRates } from '#features/common/throttle-configs.ts';
-import { isMarkedRate } from '../../../operations/balance/marked-throttle.ts';
-import { readDisks } from '../../../operations/balance/survey.ts';
-import { votersIn } from '../../../operations/node/safety.ts';
 import { runChecks } from './run-checks.ts';
 
 /** A field that could not be read is omitted and reported in a warning. */

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
+import { type NodeFlags, NodeOperation } from '#features/balance/nodes/node-operation.ts';
+import { type MoveFlags, runSettings, warnOfOwnThrottles } from '#features/balance/session.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { durationIn } from '#features/common/text/units.ts';
-import { type MoveFlags, runSettings, warnOfOwnThrottles } from '../../../operations/balance/session.ts';
-import { type NodeFlags, NodeOperation } from '../../../operations/node/node-operation.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { withMoveOptions, withTolerance } from './balance.ts';

@@ -3,10 +3,10 @@
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { listingGaps } from '#client/listing.ts';
+import { LiveCluster } from '#features/balance/live-cluster.ts';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
 import type { LeaseRequest } from '#features/common/lease/lease.ts';
-import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
 

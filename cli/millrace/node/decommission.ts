@@ -3,13 +3,9 @@
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { countText } from '#features/common/text/count-text.ts';
-import type { RunSettings } from '../../../operations/balance/once.ts';
-import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
-import { drainBroker } from '../../../operations/node/drain.ts';
-import type { NodeOperation } from '../../../operations/node/node-operation.ts';
-import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
+import { drainBroker } from '#features/balance/nodes/drain.ts';
+import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
+import { partitionsText, votersIn } from '#features/balance/nodes/safety.ts';
 import {
   hostOf,
   isKnown,
@@ -18,7 +14,11 @@ import {
   uncordon,
   untilBrokerIs,
   untilSafeToStop,
-} from '../../../operations/node/steps.ts';
+} from '#features/balance/nodes/steps.ts';
+import type { RunSettings } from '#features/balance/once.ts';
+import type { ClusterSurvey } from '#features/balance/survey.ts';
+import { CommandError } from '#features/common/command-error.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { unregisterController } from '../../kit/change-voters.ts';
 import { localDaemon, runShell } from './switches.ts';
 import { mayChangeVoters, removeVoterOf } from './votes.ts';

@@ -1,15 +1,15 @@
 /** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
 import { resolve } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { fillBroker } from '#features/balance/nodes/drain.ts';
+import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
+import { partitionsText, votersIn } from '#features/balance/nodes/safety.ts';
+import { isKnown, isUpIn, waitUntilRecovered } from '#features/balance/nodes/steps.ts';
+import type { RunSettings } from '#features/balance/once.ts';
+import type { ClusterSurvey } from '#features/balance/survey.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
 import { formatNode } from '#features/common/storage/format-node.ts';
-import type { RunSettings } from '../../../operations/balance/once.ts';
-import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
-import { fillBroker } from '../../../operations/node/drain.ts';
-import type { NodeOperation } from '../../../operations/node/node-operation.ts';
-import { partitionsText, votersIn } from '../../../operations/node/safety.ts';
-import { isKnown, isUpIn, waitUntilRecovered } from '../../../operations/node/steps.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
 import { runShell, startLocally } from './switches.ts';

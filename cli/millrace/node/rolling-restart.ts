@@ -1,9 +1,7 @@
 /** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
-import { CommandError } from '#features/common/command-error.ts';
-import type { ClusterSurvey } from '../../../operations/balance/survey.ts';
-import type { NodeOperation } from '../../../operations/node/node-operation.ts';
-import { isCaughtUp, quorumRisks, votersIn } from '../../../operations/node/safety.ts';
+import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
+import { isCaughtUp, quorumRisks, votersIn } from '#features/balance/nodes/safety.ts';
 import {
   hostOf,
   isKnown,
@@ -13,7 +11,9 @@ import {
   untilBrokerIs,
   untilSafeToStop,
   waitUntilRecovered,
-} from '../../../operations/node/steps.ts';
+} from '#features/balance/nodes/steps.ts';
+import type { ClusterSurvey } from '#features/balance/survey.ts';
+import { CommandError } from '#features/common/command-error.ts';
 import { localDaemon, type NodeControl, runShell } from './switches.ts';
 
 /** @param named null for all running nodes. */

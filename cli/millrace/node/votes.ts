@@ -3,8 +3,8 @@
 import { KafkaError } from '#client/errors.ts';
 import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { NodeOperation } from '../../../operations/node/node-operation.ts';
-import { isCaughtUp, votersIn } from '../../../operations/node/safety.ts';
+import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
+import { isCaughtUp, votersIn } from '#features/balance/nodes/safety.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 
 /** A controller with `controller.quorum.auto.join.enable` may make the same change first. */

@@ -1,13 +1,13 @@
 /** Previews operations for the confirmation dialog. */
 import type { Client } from '#client/client.ts';
 import { listReassignments } from '#client/reassignments.ts';
+import { moveSentence, planJson, shrinkWarnings } from '#features/balance/explain.ts';
+import { LiveCluster } from '#features/balance/live-cluster.ts';
+import { requireNoHiddenTopics } from '#features/balance/nodes/drain.ts';
+import { planFor, planSummary } from '#features/balance/once.ts';
+import { type RequestedReplicas, requestedMoves } from '#features/balance/requested.ts';
+import { type MoveFlags, runSettings } from '#features/balance/session.ts';
 import { HttpError } from '#features/common/http-error.ts';
-import { moveSentence, planJson, shrinkWarnings } from '../../../operations/balance/explain.ts';
-import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
-import { planFor, planSummary } from '../../../operations/balance/once.ts';
-import { type RequestedReplicas, requestedMoves } from '../../../operations/balance/requested.ts';
-import { type MoveFlags, runSettings } from '../../../operations/balance/session.ts';
-import { requireNoHiddenTopics } from '../../../operations/node/drain.ts';
 
 /** The maximum number of reassignments listed in a response. */
 const maxListed = 1000;

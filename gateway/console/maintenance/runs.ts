@@ -2,13 +2,13 @@
 import { randomUUID } from 'node:crypto';
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
+import { LiveCluster } from '#features/balance/live-cluster.ts';
+import { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { HttpError } from '#features/common/http-error.ts';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
 import { pause } from '#features/common/pause.ts';
-import { LiveCluster } from '../../../operations/balance/live-cluster.ts';
-import { NodeOperation } from '../../../operations/node/node-operation.ts';
 
 const maxLines = 500;
 /** How long shutdown waits for a run to cancel its reassignments. The next run cleans up the rest. */

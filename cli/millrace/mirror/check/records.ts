@@ -5,10 +5,10 @@ import type { TopicPartition } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readDisks } from '#features/balance/survey.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { readDisks } from '../../../../operations/balance/survey.ts';
 import { type DryRun, factorOf, finding, findingIfAny } from './findings.ts';
 
 /** Later versions name topics by their IDs. */

@@ -10,7 +10,7 @@ import { configSource, describeConfigs, resourceType } from '#client/describe-co
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { throttledLists as lists, throttledRates as rateKeys } from '#features/common/throttle-configs.ts';
+import { throttledLists as lists, throttledRates as rateKeys } from '../common/throttle-configs.ts';
 import { addingBrokers, type PlannedReassignment } from './model.ts';
 import { readTopicSettings } from './survey.ts';
 

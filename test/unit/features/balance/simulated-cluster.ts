@@ -10,8 +10,8 @@ import {
   type PlannedReassignment,
   type WeighedCluster,
   type WeighedPartition,
-} from '../../../../operations/balance/model.ts';
-import type { ClusterProgress, ReassignableCluster } from '../../../../operations/balance/reassignable-cluster.ts';
+} from '#features/balance/model.ts';
+import type { ClusterProgress, ReassignableCluster } from '#features/balance/reassignable-cluster.ts';
 import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { fraction } from './clusters.ts';
 

@@ -6,8 +6,8 @@ import { NoResponse } from '#client/errors.ts';
 import type { ClaimStore, LeaseClaim } from '#features/common/lease/claims.ts';
 import { decodeHolder, encodeHolder, hasExited, thisProcess } from '#features/common/lease/holder.ts';
 import { Lease, LeaseLost, leaseExpiryMs } from '#features/common/lease/lease.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 class World {
   nowMs = 1;

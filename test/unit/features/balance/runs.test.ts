@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NoResponse } from '#client/errors.ts';
+import { balanceContinuously } from '#features/balance/continuous.ts';
+import { sumOf } from '#features/balance/model.ts';
+import { balanceOnce, type RunSettings } from '#features/balance/once.ts';
+import { RunStopped } from '#features/balance/reassignment-executor.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { balanceContinuously } from '../../../../operations/balance/continuous.ts';
-import { sumOf } from '../../../../operations/balance/model.ts';
-import { balanceOnce, type RunSettings } from '../../../../operations/balance/once.ts';
-import { RunStopped } from '../../../../operations/balance/reassignment-executor.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { broker, drawCluster, partition, usualGoals, worstDistance } from './clusters.ts';

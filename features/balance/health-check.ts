@@ -1,6 +1,6 @@
 /** Uses client-visible state to detect whether the cluster has degraded since the run started. */
-import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '#features/common/text/names-text.ts';
+import { countText } from '../common/text/count-text.ts';
+import { namesText } from '../common/text/names-text.ts';
 import type { ClusterProgress } from './reassignable-cluster.ts';
 
 /** Returns null if the cluster has not degraded. */

@@ -1,14 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { moveSentence, unmetGoals } from '../../../../operations/balance/explain.ts';
-import {
-  addingBrokers,
-  type BalanceGoals,
-  copiedBytes,
-  sumOf,
-  type WeighedCluster,
-} from '../../../../operations/balance/model.ts';
-import { planBalance } from '../../../../operations/balance/planner.ts';
+import { moveSentence, unmetGoals } from '#features/balance/explain.ts';
+import { addingBrokers, type BalanceGoals, copiedBytes, sumOf, type WeighedCluster } from '#features/balance/model.ts';
+import { planBalance } from '#features/balance/planner.ts';
 import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { afterPlan, broker, drawCluster, partition, racksOf, shuffled, usualGoals, worstDistance } from './clusters.ts';

@@ -3,7 +3,7 @@
 import { partitionName } from '#client/call-leaders.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorName } from '#engine/protocol/errors.ts';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../common/command-error.ts';
 import { unmetGoals } from './explain.ts';
 import { type BalancePlan, measures, sumOf, type TrafficRates, type WeighedCluster } from './model.ts';
 import { planSummary, type RunSettings } from './once.ts';

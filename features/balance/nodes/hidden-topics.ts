@@ -2,8 +2,8 @@
 
 import type { Client } from '#client/client.ts';
 import { deniedTopics, listingGaps } from '#client/listing.ts';
-import { countText } from '#features/common/text/count-text.ts';
-import { type ClusterSurvey, readDisks, topicsOf } from '../balance/survey.ts';
+import { countText } from '../../common/text/count-text.ts';
+import { type ClusterSurvey, readDisks, topicsOf } from '../survey.ts';
 
 /** What a drain would leave behind, as a phrase that follows "the broker"; null if no hidden topic is found. */
 export async function hiddenReplicas(client: Client, survey: ClusterSurvey, id: number): Promise<string | null> {

@@ -1,10 +1,10 @@
 /** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
 import { partitionName } from '#client/call-leaders.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { LeaseLost } from '#features/common/lease/lease.ts';
-import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '#features/common/text/names-text.ts';
-import { sizeText } from '#features/common/text/size-text.ts';
+import { CommandError } from '../common/command-error.ts';
+import { LeaseLost } from '../common/lease/lease.ts';
+import { countText } from '../common/text/count-text.ts';
+import { namesText } from '../common/text/names-text.ts';
+import { sizeText } from '../common/text/size-text.ts';
 import { batchesOf, batchOf, liveBytesPerSecond, type ReassignmentBatch } from './batches.ts';
 import { RunEstimate } from './estimate.ts';
 import { moveSentence, timeText } from './explain.ts';

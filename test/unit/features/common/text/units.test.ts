@@ -5,8 +5,8 @@ import { Context } from '#cli/millrace/context.ts';
 import { makeProgram } from '#cli/millrace/main.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import { durationMs, exactDurationText, parseRate } from '#features/common/text/units.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import '../../../support/nodes/no-cloud-credentials.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import '../../../../support/nodes/no-cloud-credentials.ts';
 
 test('rates are read with and without units', () => {
   const rates = ['50MB', '50 mb/s', '50M', '50000000', '1.5GiB', ' 1kB '].map(parseRate);

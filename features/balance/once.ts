@@ -1,6 +1,6 @@
 /** Balances a cluster once. */
-import { CommandError } from '#features/common/command-error.ts';
-import { sizeText } from '#features/common/text/size-text.ts';
+import { CommandError } from '../common/command-error.ts';
+import { sizeText } from '../common/text/size-text.ts';
 import { batchesOf, minMs } from './batches.ts';
 import { stuckSentences, summaryText, timeText, unmetGoals } from './explain.ts';
 import type { BalanceGoals, BalancePlan, WeighedCluster } from './model.ts';

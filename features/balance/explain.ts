@@ -1,9 +1,9 @@
 /** Formats plans for the operator. */
 
 import { partitionName } from '#client/call-leaders.ts';
-import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '#features/common/text/names-text.ts';
-import { sizeText } from '#features/common/text/size-text.ts';
+import { countText } from '../common/text/count-text.ts';
+import { namesText } from '../common/text/names-text.ts';
+import { sizeText } from '../common/text/size-text.ts';
 import {
   addingBrokers,
   type BalancePlan,

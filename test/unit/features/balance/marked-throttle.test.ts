@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { markedList, markedRate } from '../../../../operations/balance/marked-throttle.ts';
+import { markedList, markedRate } from '#features/balance/marked-throttle.ts';
 
 test("a run adds and removes its own throttle entries, and keeps an operator's", () => {
   for (const own of ['', '*', '0:1,7:2']) {

@@ -4,11 +4,11 @@ import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { describeMembers, type QuorumMember } from '#client/quorum.ts';
 import { isRetriable } from '#client/with-retries.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { pause } from '#features/common/pause.ts';
-import { timeText } from '../balance/explain.ts';
-import type { LiveCluster } from '../balance/live-cluster.ts';
-import { askTimeoutMs, type ClusterSurvey } from '../balance/survey.ts';
+import { CommandError } from '../../common/command-error.ts';
+import { pause } from '../../common/pause.ts';
+import { timeText } from '../explain.ts';
+import type { LiveCluster } from '../live-cluster.ts';
+import { askTimeoutMs, type ClusterSurvey } from '../survey.ts';
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;

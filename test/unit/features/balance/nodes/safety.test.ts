@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { twoVotersWarning } from '#cli/millrace/commands/maintenance-status.ts';
 import type { QuorumMember } from '#client/quorum.ts';
-import { laggingPartitions, risksOfStop } from '../../../../../operations/node/safety.ts';
-import { partition } from '../../../operations/balance/clusters.ts';
+import { laggingPartitions, risksOfStop } from '#features/balance/nodes/safety.ts';
+import { partition } from '../clusters.ts';
 
 function member(id: number, more: Partial<QuorumMember> = {}): QuorumMember {
   return { id, directoryId: `d${id}`, role: id === 1 ? 'active' : 'standby', lag: 0, lastFetchMs: 1000, ...more };

@@ -5,7 +5,7 @@ import type {
   BalancePlan,
   WeighedCluster,
   WeighedPartition,
-} from '../../../../operations/balance/model.ts';
+} from '#features/balance/model.ts';
 import type { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 export const usualGoals: BalanceGoals = { tolerance: 0.1, leaving: [], evensOut: true };

@@ -1,8 +1,8 @@
 /** Reassignments that an operator has chosen, with the throttle and the health checks of a planned run. */
 import { partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { sizeText } from '#features/common/text/size-text.ts';
+import { CommandError } from '../common/command-error.ts';
+import { sizeText } from '../common/text/size-text.ts';
 import { addingBrokers, isSameOrder, type PlannedReassignment, type WeighedCluster } from './model.ts';
 import type { RunSettings } from './once.ts';
 import type { ReassignableCluster } from './reassignable-cluster.ts';

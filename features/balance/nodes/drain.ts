@@ -3,10 +3,10 @@
 import { alterConfigs } from '#client/alter-configs.ts';
 import { KafkaError } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { stuckSentences } from '../balance/explain.ts';
-import { balanceOnce, planFor, type RunSettings } from '../balance/once.ts';
-import { ReassignmentExecutor } from '../balance/reassignment-executor.ts';
+import { CommandError } from '../../common/command-error.ts';
+import { stuckSentences } from '../explain.ts';
+import { balanceOnce, planFor, type RunSettings } from '../once.ts';
+import { ReassignmentExecutor } from '../reassignment-executor.ts';
 import { hiddenReplicas } from './hidden-topics.ts';
 import type { NodeOperation } from './node-operation.ts';
 import { brokerResource, cordonKey, uncordon, untilBrokerIs } from './steps.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { moveSentence } from '../../../../operations/balance/explain.ts';
-import type { WeighedCluster } from '../../../../operations/balance/model.ts';
-import { type RequestedReplicas, requestedMoves } from '../../../../operations/balance/requested.ts';
+import { moveSentence } from '#features/balance/explain.ts';
+import type { WeighedCluster } from '#features/balance/model.ts';
+import { type RequestedReplicas, requestedMoves } from '#features/balance/requested.ts';
 
 const broker = { rack: null, isUp: true, isCordoned: false, capacityBytes: null, roomBytes: 150 };
 const placed = { topic: 't', replicas: [1, 2], inSync: [1, 2], leader: 1, minInSync: 2 };

@@ -1,9 +1,9 @@
 /** Checks whether a node can stop safely, and whether it has caught up again. */
 import { partitionName } from '#client/call-leaders.ts';
 import { lostVoters, type QuorumMember } from '#client/quorum.ts';
-import { countText } from '#features/common/text/count-text.ts';
-import { namesText } from '#features/common/text/names-text.ts';
-import type { ReplicaPlacement } from '../balance/model.ts';
+import { countText } from '../../common/text/count-text.ts';
+import { namesText } from '../../common/text/names-text.ts';
+import type { ReplicaPlacement } from '../model.ts';
 
 /** A controller within this many metadata records counts as caught up. */
 const caughtUpRecords = 100;

@@ -1,6 +1,6 @@
 /** Estimates a run's progress and remaining time. */
 
-import { sizeText } from '#features/common/text/size-text.ts';
+import { sizeText } from '../common/text/size-text.ts';
 import { minMs, type ReassignmentBatch } from './batches.ts';
 import { timeText } from './explain.ts';
 import { sumOf } from './model.ts';

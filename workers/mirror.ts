@@ -6,7 +6,7 @@ import { createLogger } from '#engine/io/logger.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { MirrorCommand } from '#engine/threads/mirror-task.ts';
 import type { RemoteReport, RemoteTask } from '#engine/threads/remote-task.ts';
-import { Mirrors } from '../mirror/mirrors.ts';
+import { Mirrors } from '#features/mirror/mirrors.ts';
 import { openMetricsChannel } from './metrics-channel.ts';
 import { serveShard } from './mirror-channel.ts';
 import { brokerConnection } from './remote-connection.ts';

@@ -1,5 +1,5 @@
-import { mirrorProblems } from '../../operations/mirror/problems.ts';
-import { type MirrorStatus, readMirrorStatuses, sum } from '../../operations/mirror/status.ts';
+import { mirrorProblems } from '#features/mirror/admin/problems.ts';
+import { type MirrorStatus, readMirrorStatuses, sum } from '#features/mirror/admin/status.ts';
 import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';

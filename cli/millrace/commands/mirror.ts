@@ -1,7 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '#engine/base/mirror.ts';
 import { durationMs, parseRate } from '#features/common/text/units.ts';
-import { type Context, wholeNumber } from '../context.ts';
 import {
   parseLocalRetention,
   parseNames,
@@ -10,7 +9,8 @@ import {
   parseRefreshInterval,
   parseServers,
   parseStartTime,
-} from '../mirror/options.ts';
+} from '#features/mirror/setup/options.ts';
+import { type Context, wholeNumber } from '../context.ts';
 
 function parseName(text: string): string {
   if (mirrorNamePattern.test(text)) return text;

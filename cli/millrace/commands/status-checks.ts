@@ -2,7 +2,7 @@
 import type { Client } from '#client/client.ts';
 import { unfinishedRestores } from '#features/backup/restore/unfinished.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
-import { mirrorWarnings } from '../mirror/warnings.ts';
+import { mirrorWarnings } from '#features/mirror/admin/warnings.ts';
 import { corruptionWarnings } from '../scrub/warnings.ts';
 import { unwritableDirectories } from './disk-status.ts';
 import { listenerWarnings, schemaWarnings } from './gateway-status.ts';

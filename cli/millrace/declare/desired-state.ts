@@ -14,7 +14,7 @@ import {
 import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { entityName } from '#features/common/text/entity-name.ts';
-import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
+import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
 import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 

@@ -8,7 +8,7 @@ import { describeMembers } from '#client/quorum.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
-import { mirrorWarnings } from '../mirror/warnings.ts';
+import { mirrorWarnings } from '#features/mirror/admin/warnings.ts';
 import { warningsOf } from '../scrub/warnings.ts';
 import { advertisedListenerAdvice, diagnoseProbe, type PropertyLine } from './advice.ts';
 import { kerberosAdvice } from './kerberos-advice.ts';

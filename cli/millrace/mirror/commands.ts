@@ -1,6 +1,6 @@
 /** The subcommands of `millrace mirror`, which are loaded only when one of them runs. */
 
-export { check } from './check/command.ts';
+export { check } from './check.ts';
 export { alter, create } from './create.ts';
 export { failover } from './failover.ts';
 export { pause, remove, resume, unfence } from './lifecycle.ts';

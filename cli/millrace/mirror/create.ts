@@ -3,20 +3,25 @@ import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { registryTokenKey, registryUserKey } from '../../../mirror/sync/source-connection.ts';
 import {
   changeMirror,
   checkNewMirror,
   createMirror,
   initialDefinition,
   requireNotStopped,
-} from '../../../operations/mirror/definitions.ts';
-import { creationFailure, startFailure, untilStarted } from '../../../operations/mirror/first-run.ts';
-import { mirrorProblems } from '../../../operations/mirror/problems.ts';
+} from '#features/mirror/admin/definitions.ts';
+import { creationFailure, startFailure, untilStarted } from '#features/mirror/admin/first-run.ts';
+import { mirrorProblems } from '#features/mirror/admin/problems.ts';
+import {
+  checkKeptProperties,
+  checkSameSource,
+  connectSource,
+  readSourceProperties,
+} from '#features/mirror/setup/source.ts';
+import { registryTokenKey, registryUserKey } from '#features/mirror/sync/source-connection.ts';
 import type { Context } from '../context.ts';
 import { givenOptions, type MirrorFlags, newMirrorOf, registryCredentials } from './flags.ts';
 import { MirrorOutput } from './report.ts';
-import { checkKeptProperties, checkSameSource, connectSource, readSourceProperties } from './source.ts';
 import { showSync } from './status.ts';
 
 export async function create(command: Command, context: Context): Promise<void> {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import { gapsIn, type MirrorStatus, skippedIn, sum } from '../../../operations/mirror/status.ts';
+import { gapsIn, type MirrorStatus, skippedIn, sum } from '#features/mirror/admin/status.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
 import { Cutover } from './cutover.ts';

@@ -4,10 +4,10 @@ import { isError } from '#client/call-leaders.ts';
 import { connect } from '#client/client.ts';
 import type { ClientProperties } from '#engine/base/mirror.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import type { MirrorOptions } from '../../../operations/mirror/definitions.ts';
+import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
+import { defaultOptions } from '#features/mirror/setup/options.ts';
+import { readSourceProperties, splitRegistryUrl } from '#features/mirror/setup/source.ts';
 import type { CommonOptions, Context } from '../context.ts';
-import { defaultOptions } from './options.ts';
-import { readSourceProperties, splitRegistryUrl } from './source.ts';
 
 /** `false` comes from the `--no-` flags of `alter`. */
 export interface MirrorFlags extends CommonOptions {

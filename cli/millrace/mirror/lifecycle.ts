@@ -6,18 +6,18 @@ import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { printable } from '#features/common/text/printable.ts';
-import { topicSelection } from '../../../mirror/sync/selection.ts';
 import {
   changeMirror,
   removeMirror,
   requireCurrentLevel,
   requireNotStopped,
   setMirrorState,
-} from '../../../operations/mirror/definitions.ts';
-import { startFailure } from '../../../operations/mirror/first-run.ts';
-import { readMirrorStatus } from '../../../operations/mirror/status.ts';
-import { matchingTopics, resumingTopics } from '../../../operations/mirror/stopping.ts';
-import { checkDeleteAccess, deleteTopics, readOnlyTopics } from '../../../operations/mirror/topics.ts';
+} from '#features/mirror/admin/definitions.ts';
+import { startFailure } from '#features/mirror/admin/first-run.ts';
+import { readMirrorStatus } from '#features/mirror/admin/status.ts';
+import { matchingTopics, resumingTopics } from '#features/mirror/admin/stopping.ts';
+import { checkDeleteAccess, deleteTopics, readOnlyTopics } from '#features/mirror/admin/topics.ts';
+import { topicSelection } from '#features/mirror/sync/selection.ts';
 import type { Context } from '../context.ts';
 import { showStart } from './create.ts';
 import { MirrorOutput } from './report.ts';

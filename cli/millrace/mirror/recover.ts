@@ -1,8 +1,8 @@
 /** `millrace mirror recover` */
 import type { Command } from 'commander';
 import { countText } from '#features/common/text/count-text.ts';
-import { topicSelection } from '../../../mirror/sync/selection.ts';
-import { executeRecovery, lossText, planRecovery, type Recovery } from '../../../operations/mirror/recovery.ts';
+import { executeRecovery, lossText, planRecovery, type Recovery } from '#features/mirror/admin/recovery.ts';
+import { topicSelection } from '#features/mirror/sync/selection.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput } from './report.ts';
 

@@ -4,7 +4,7 @@ import { CommandError } from '#features/common/command-error.ts';
 import { isConfirmed } from '#features/common/confirm.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { printable } from '#features/common/text/printable.ts';
-import type { MirrorProblem } from '../../../operations/mirror/problems.ts';
+import type { MirrorProblem } from '#features/mirror/admin/problems.ts';
 import type { CommonOptions, Context, Row } from '../context.ts';
 
 interface ReportFlags extends CommonOptions {

@@ -4,7 +4,7 @@ import type { SyncReport } from '#engine/protocol/mirror-report.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
-import { mirrorProblems } from '../../../operations/mirror/problems.ts';
+import { mirrorProblems } from '#features/mirror/admin/problems.ts';
 import {
   gapsIn,
   type Lag,
@@ -13,7 +13,7 @@ import {
   readMirrorStatuses,
   skippedIn,
   type TopicStatus,
-} from '../../../operations/mirror/status.ts';
+} from '#features/mirror/admin/status.ts';
 import type { Context, Row } from '../context.ts';
 import { MirrorOutput, timeText } from './report.ts';
 

@@ -12,16 +12,16 @@ import { inChunks } from '#features/common/in-chunks.ts';
 import { requestsAtOnce } from '#features/common/in-parallel.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import { configValue } from '../../../mirror/sync/described-topics.ts';
-import { groupSelection, schemasTopic, topicSelection } from '../../../mirror/sync/selection.ts';
-import { sourceGaps } from '../../../operations/mirror/source-gaps.ts';
-import { readMirrorStatus } from '../../../operations/mirror/status.ts';
-import { matchingTopics } from '../../../operations/mirror/stopping.ts';
-import { type MirrorVerification, verifyPartition } from '../../../operations/mirror/verify-logs.ts';
-import { verifyGroup } from '../../../operations/mirror/verify-offsets.ts';
+import { sourceGaps } from '#features/mirror/admin/source-gaps.ts';
+import { readMirrorStatus } from '#features/mirror/admin/status.ts';
+import { matchingTopics } from '#features/mirror/admin/stopping.ts';
+import { type MirrorVerification, verifyPartition } from '#features/mirror/admin/verify-logs.ts';
+import { verifyGroup } from '#features/mirror/admin/verify-offsets.ts';
+import { connectSource, readSourceProperties, requireSameSource } from '#features/mirror/setup/source.ts';
+import { configValue } from '#features/mirror/sync/described-topics.ts';
+import { groupSelection, schemasTopic, topicSelection } from '#features/mirror/sync/selection.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput, timeText } from './report.ts';
-import { connectSource, readSourceProperties, requireSameSource } from './source.ts';
 
 interface VerifyFlags {
   readonly sourceConfig?: string;

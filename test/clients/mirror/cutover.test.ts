@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { aclKey, createAcls, describeAcls } from '#client/acls.ts';
 import { deleteGroup } from '#client/groups.ts';
-import { changeMirror } from '../../../operations/mirror/definitions.ts';
+import { changeMirror } from '#features/mirror/admin/definitions.ts';
 import { ConsumerMember } from '../../support/clients/consumer-members.ts';
 import { untilFailed } from '../../support/clients/mirrored-logs.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { mirrorStartKey } from '#engine/base/mirror.ts';
-import { MirroredPartition } from '../../../mirror/fetch/partition.ts';
-import { StoredProgress } from '../../../mirror/fetch/stored-progress.ts';
-import { fetchedTopic } from '../../../mirror/fetch/topic-settings.ts';
-import { StateLog } from '../../../mirror/state-log.ts';
-import { fencesIn } from '../../../mirror/sync/fence.ts';
-import { CopiedOffsets } from '../../../mirror/sync/offset-plan.ts';
+import { MirroredPartition } from '#features/mirror/fetch/partition.ts';
+import { StoredProgress } from '#features/mirror/fetch/stored-progress.ts';
+import { fetchedTopic } from '#features/mirror/fetch/topic-settings.ts';
+import { StateLog } from '#features/mirror/state-log.ts';
+import { fencesIn } from '#features/mirror/sync/fence.ts';
+import { CopiedOffsets } from '#features/mirror/sync/offset-plan.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { OperatedSite } from './site.ts';
 

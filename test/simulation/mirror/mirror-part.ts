@@ -12,8 +12,8 @@ import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js
 import type { AlterMirroredLogsRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, WriteTxnMarkersResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
 import type { MirroredTopicReport } from '#engine/protocol/mirror-report.ts';
-import type { Destination } from '../../../mirror/fetch/clusters.ts';
-import { MirrorFetchers } from '../../../mirror/fetch/fetchers.ts';
+import type { Destination } from '#features/mirror/fetch/clusters.ts';
+import { MirrorFetchers } from '#features/mirror/fetch/fetchers.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { ProcessConnections } from '../workload/process-connections.ts';

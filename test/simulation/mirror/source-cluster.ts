@@ -11,7 +11,7 @@ import type { MetadataResponse } from '#engine/protocol/generated/metadata-respo
 import type { OffsetForLeaderEpochRequest } from '#engine/protocol/generated/offset-for-leader-epoch-request.js';
 import { leaderEpochError } from '#engine/protocol/leader-epoch-error.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
-import type { MirrorSource, SourceConnection } from '../../../mirror/fetch/clusters.ts';
+import type { MirrorSource, SourceConnection } from '#features/mirror/fetch/clusters.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { SourceLog } from './source-log.ts';
 

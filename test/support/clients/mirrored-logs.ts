@@ -7,7 +7,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import type { FailureReason, PartitionFailure } from '#engine/protocol/mirror-report.ts';
 import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
-import { readMirrorStatus } from '../../../operations/mirror/status.ts';
+import { readMirrorStatus } from '#features/mirror/admin/status.ts';
 import { eventually } from '../nodes/until.ts';
 
 /** The batches of one replica in hexadecimal, by last offset; null if the replica cannot be read at present. */

@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '#engine/base/mirror.ts';
 import { exactDurationText, parseRate } from '#features/common/text/units.ts';
-import type { MirrorOptions } from '../../../../operations/mirror/definitions.ts';
+import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
 import {
   checkedPattern,
   defaultOptions,
@@ -11,8 +11,8 @@ import {
   parseRefreshInterval,
   parseServers,
   parseStartTime,
-} from '../../mirror/options.ts';
-import { splitRegistryUrl } from '../../mirror/source.ts';
+} from '#features/mirror/setup/options.ts';
+import { splitRegistryUrl } from '#features/mirror/setup/source.ts';
 import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';

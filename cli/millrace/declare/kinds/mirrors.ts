@@ -8,8 +8,7 @@ import { ConfigError } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import { topicSelection } from '../../../../mirror/sync/selection.ts';
-import { definitionsIn, lacksMirroring, surveyBrokers } from '../../../../operations/mirror/brokers.ts';
+import { definitionsIn, lacksMirroring, surveyBrokers } from '#features/mirror/admin/brokers.ts';
 import {
   changeMirror,
   checkNewMirror,
@@ -18,11 +17,17 @@ import {
   initialDefinition,
   removeMirror,
   setMirrorState,
-} from '../../../../operations/mirror/definitions.ts';
-import { creationFailure, startFailure, untilStarted } from '../../../../operations/mirror/first-run.ts';
-import { mirrorProblems } from '../../../../operations/mirror/problems.ts';
-import { readMirrorStatus, skippedIn } from '../../../../operations/mirror/status.ts';
-import { checkKeptProperties, checkSameSource, connectSource, storedProperties } from '../../mirror/source.ts';
+} from '#features/mirror/admin/definitions.ts';
+import { creationFailure, startFailure, untilStarted } from '#features/mirror/admin/first-run.ts';
+import { mirrorProblems } from '#features/mirror/admin/problems.ts';
+import { readMirrorStatus, skippedIn } from '#features/mirror/admin/status.ts';
+import {
+  checkKeptProperties,
+  checkSameSource,
+  connectSource,
+  storedProperties,
+} from '#features/mirror/setup/source.ts';
+import { topicSelection } from '#features/mirror/sync/selection.ts';
 import type { DeclaredMirror } from '../desired-state.ts';
 import { mirrorFields } from '../formats/mirror.ts';
 import type { PlanContext, Sources, Step } from '../steps.ts';

@@ -7,7 +7,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { mirrorsOfTopics } from '#features/common/mirrored-topics.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import { topicSelection } from '../../../../mirror/sync/selection.ts';
+import { topicSelection } from '#features/mirror/sync/selection.ts';
 import type { DeclaredTopic } from '../desired-state.ts';
 import { byName, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 import { isSecretKey, throwIfConfigError } from './config-texts.ts';

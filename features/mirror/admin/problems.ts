@@ -1,0 +1,109 @@
+/** A mirror's problems and their remedies. Pure. */
+
+import { isTopicStopped } from '#engine/base/mirror.ts';
+import type { FailureReason } from '#engine/protocol/mirror-report.ts';
+import { countText } from '../../common/text/count-text.ts';
+import { namesText } from '../../common/text/names-text.ts';
+import { type MirrorStatus, sum } from './status.ts';
+
+export interface MirrorProblem {
+  readonly what: string;
+  readonly advice: string;
+}
+
+/** The maximum number of distinct errors listed. */
+const maxErrors = 10;
+
+export function mirrorProblems(status: MirrorStatus): MirrorProblem[] {
+  const { name, definition, topics } = status;
+  if (definition.state === 'STOPPED') {
+    if (topics.length === 0) return [];
+    const names = namesText(topics.map(({ topic }) => topic));
+    const advice = `If no cutover is running, \`millrace mirror promote ${name}\` finishes it.`;
+    return [{ what: `Mirror ${name} has stopped, but these topics are still read-only: ${names}.`, advice }];
+  }
+  const unresponsive = status.unresponsive.map(({ broker, reason }) => ({
+    what: `Broker ${broker} does not report on mirror ${name}: ${reason}.`,
+    advice: 'The lag of its partitions is unknown. Check the log of that broker.',
+  }));
+  const lasting = [...failedPartitions(status), ...unfinishedCutovers(status)];
+  if (definition.state === 'PAUSED') return [...lasting, ...unresponsive];
+  return [
+    ...lasting,
+    ...retriedErrors(status),
+    ...incompleteSyncProblems(status),
+    ...offlinePartitions(status),
+    ...unresponsive,
+  ];
+}
+
+function unfinishedCutovers({ name, definition, topics }: MirrorStatus): MirrorProblem[] {
+  const names = topics.map(({ topic }) => topic).filter((topic) => isTopicStopped(definition, topic));
+  if (names.length === 0) return [];
+  const what = `Mirror ${name} has stopped copying these topics, but they are still read-only: ${namesText(names)}.`;
+  return [
+    {
+      what,
+      advice: `If no cutover is running, \`millrace mirror promote ${name} --topics\` with their names finishes it.`,
+    },
+  ];
+}
+
+/** Whatever would block a promotion even after all applications have left the source. */
+function incompleteSyncProblems({ name, topics, sync }: MirrorStatus): MirrorProblem[] {
+  const problems = (sync ?? [])
+    .flatMap(({ blockers = [] }) => blockers)
+    .map((blocker) => ({
+      what: `Mirror ${name} is incomplete. ${blocker}`,
+      advice: 'This blocks a promotion until it is fixed, or its topic or group is waived.',
+    }));
+  const late = topics.filter(({ startingLate }) => startingLate > 0).map(({ topic }) => topic);
+  if (late.length === 0) return problems;
+  const what = `Mirror ${name} lacks the oldest records that the source has in ${namesText(late)}.`;
+  return [
+    ...problems,
+    { what, advice: 'Delete such a topic here to copy it again, or promote with --waive-log-start.' },
+  ];
+}
+
+function failedPartitions({ name, topics }: MirrorStatus): MirrorProblem[] {
+  const all = topics.flatMap(({ topic, failures }) => failures.map((failure) => ({ topic, ...failure })));
+  return Array.from(
+    Map.groupBy(all, ({ reason }) => reason),
+    ([reason, failures]) => {
+      const names = failures.map(({ topic, partition }) => `${topic}-${partition}`);
+      const example = names.length === 1 ? '' : `${names[0]}: `;
+      return {
+        what: `Mirror ${name} has ${countText(names.length, 'failed partition')} (${reason}): ${namesText(names)}. ${example}${failures[0]!.message}`,
+        advice: recoveryAdvice(name, reason),
+      };
+    },
+  );
+}
+
+export function recoveryAdvice(mirror: string, reason: FailureReason): string {
+  if (reason === 'deleted')
+    return 'The topic is kept here. Delete it, or let a promotion make it writable with --waive-topics.';
+  if (reason === 'rejected') return `Fix the cause, and then let \`millrace mirror recover ${mirror}\` try again.`;
+  return `\`millrace mirror recover ${mirror}\` shows what would be lost, and continues after confirmation.`;
+}
+
+function retriedErrors({ name, topics, sync }: MirrorStatus): MirrorProblem[] {
+  const advice = `It is retried. \`millrace mirror alter ${name}\` changes the address and the client properties.`;
+  const errors = topics.flatMap(({ topic, errors }) => errors.map((error) => ({ topic, error })));
+  const ofTopics = [...Map.groupBy(errors, ({ error }) => error)].slice(0, maxErrors).map(([error, same]) => {
+    return { what: `Mirror ${name} cannot fetch ${namesText(same.map(({ topic }) => topic))}: ${error}`, advice };
+  });
+  const ofTasks = (sync ?? []).flatMap(({ task, error }) =>
+    error === null ? [] : { what: `Mirror ${name} cannot sync ${task}: ${error}`, advice },
+  );
+  return [...ofTopics, ...ofTasks];
+}
+
+function offlinePartitions({ name, topics }: MirrorStatus): MirrorProblem[] {
+  const offline = topics.filter((topic) => topic.offline > 0);
+  if (offline.length === 0) return [];
+  const count = countText(sum(offline, 'offline'), 'partition');
+  const what = `Mirror ${name} has ${count} without a leader, in ${namesText(offline.map(({ topic }) => topic))}.`;
+  return [{ what, advice: 'Start the brokers that have their replicas.' }];
+}

@@ -1,0 +1,73 @@
+/** The task that copies ACLs. */
+import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
+import { inChunks } from '../../common/in-chunks.ts';
+import { mirrorsOfTopics } from '../../common/mirrored-topics.ts';
+import type { AclPlanner, MirroredNames } from './acl-plan.ts';
+import type { Findings } from './findings.ts';
+import { CopiedOffsets } from './offset-plan.ts';
+import { groupSelection, schemasTopic, topicSelection } from './selection.ts';
+import { listSource } from './source-topics.ts';
+import { FatalSyncError, type SyncContext } from './sync-context.ts';
+
+export async function syncAcls(context: SyncContext, planner: AclPlanner, findings: Findings): Promise<void> {
+  const topics = await mirroredTopics(context);
+  const source = await context.fromSource(describeAcls);
+  if (source === null) {
+    findings.skip(`No ACLs are copied, because ${context.definition.bootstrapServers} has no authorizer.`);
+    return;
+  }
+  const scope = {
+    topics,
+    groups: await mirroredGroups(context),
+    mayHaveUnmarkedFences: context.definition.level === undefined,
+  };
+  const local = await describeAcls(context.local);
+  if (local === null) throw new FatalSyncError('this cluster has no authorizer');
+  const { create, remove } = planner.plan(source, local, scope, findings);
+  for (const some of inChunks(create)) await createAcls(context.local, some);
+  for (const some of inChunks(remove)) await deleteAcls(context.local, some);
+}
+
+/** The prefixes of patterns such as `orders-.*`. An exclusion could match any name, so then there are none. */
+function selectedPrefixes(include: readonly string[], exclude: readonly string[]): string[] {
+  if (exclude.length > 0) return [];
+  return include.flatMap((pattern) => /^((?:[\w-]|\\\.)*)\.\*$/.exec(pattern)?.[1]?.replaceAll('\\', '') ?? []);
+}
+
+/** Promoted topics no longer count as mirrored. */
+async function mirroredTopics(context: SyncContext): Promise<MirroredNames> {
+  const { definition, options } = context;
+  const { topics } = await listSource(context, null);
+  const [isSelected, own] = [topicSelection(definition), context.ownTopics()];
+  const isOther = (name: string) =>
+    !own.has(name) && !isSystemTopic(name) && (name !== schemasTopic || definition.schemaRegistryUrl === null);
+  const here = await context.local.admin.listTopics();
+  const others = here.visible
+    .filter(({ isInternal }) => !isInternal)
+    .map(({ name }) => name)
+    .filter(isOther);
+  // This thread's metadata may not yet include topics that the mirror just created.
+  const mirrors = await mirrorsOfTopics(context.local, others.filter(isSelected));
+  const outside = new Set(others.filter((name) => mirrors.get(name) !== options.name));
+  const names = new Set([...own.keys(), ...topics.keys().filter(isSelected)]).difference(outside);
+  // A wildcard could also match a topic that is hidden here.
+  const isComplete = (await here.gaps()).length === 0;
+  const prefixes = isComplete ? selectedPrefixes(definition.topicsInclude, definition.topicsExclude) : [];
+  return { isSelected, names: [...names].sort(), outside: [...outside].sort(), prefixes };
+}
+
+async function mirroredGroups(context: SyncContext): Promise<MirroredNames | null> {
+  const { groupsInclude, groupsExclude } = context.definition;
+  if (groupsInclude.length === 0) return null;
+  const isSelected = groupSelection(context.definition);
+  const here = await context.local.admin.listGroups();
+  // A wildcard could also match a group whose coordinator is offline, so the task waits for it.
+  const [gap] = await here.gaps();
+  if (gap !== undefined) throw new Error(gap);
+  const local = here.visible.map(({ groupId }) => groupId);
+  const listed = (await context.fromSource((source) => source.admin.groups())).map(({ groupId }) => groupId);
+  const names = new Set([...listed, ...new CopiedOffsets(context.options.store).groups().keys()].filter(isSelected));
+  const outside = local.filter((name) => !names.has(name)).sort();
+  return { isSelected, names: [...names].sort(), outside, prefixes: selectedPrefixes(groupsInclude, groupsExclude) };
+}

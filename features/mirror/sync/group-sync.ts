@@ -1,0 +1,239 @@
+/** The task that copies the offsets and configs of groups. */
+import { isError, partitionName } from '#client/call-leaders.ts';
+import type { TopicPartition } from '#client/cluster.ts';
+import { KafkaError } from '#client/errors.ts';
+import { anyOf } from '#engine/base/mirror-selection.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
+import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
+import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { countText } from '../../common/text/count-text.ts';
+import {
+  countFinished,
+  hasMembers,
+  isShareGroup,
+  type PartitionPosition,
+  readPositions,
+  writePositions,
+} from '../admin/group-positions.ts';
+import { Findings } from './findings.ts';
+import { GroupConfigs } from './group-configs.ts';
+import { OffsetActivity } from './offset-activity.ts';
+import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
+import type { PromotionScope } from './promotion-scope.ts';
+import { groupSelection } from './selection.ts';
+import { listSource, withOriginals } from './source-topics.ts';
+import type { SyncContext } from './sync-context.ts';
+import type { RunKind } from './sync-runner.ts';
+
+/** Far below the default of `offsets.retention.minutes`, which is a week. */
+const renewalIntervalMs = 3_600_000;
+const offsetsTopic = '__consumer_offsets';
+
+type Topics = ReadonlyMap<string, MirroredTopic>;
+type Groups = ReadonlyMap<string, ListedGroup>;
+type PositionsByGroup = Map<ListedGroup, readonly PartitionPosition[]>;
+
+export class GroupSync {
+  readonly copied: CopiedOffsets;
+  private readonly activity = new OffsetActivity();
+  private readonly context: SyncContext;
+  private readonly configs: GroupConfigs;
+  private renewedAtMs = performance.now();
+
+  constructor(context: SyncContext) {
+    this.context = context;
+    this.copied = new CopiedOffsets(context.options.store);
+    this.configs = new GroupConfigs(context);
+  }
+
+  async run(findings: Findings, kind: RunKind, scope?: PromotionScope): Promise<void> {
+    const { context } = this;
+    const { topics } = await listSource(context, [offsetsTopic]);
+    if (topics.get(offsetsTopic)?.hasOfflinePartitions) {
+      findings.block(`Some groups cannot be listed, because the source has offline partitions of ${offsetsTopic}.`);
+    }
+    const isSelected = groupSelection(context.definition);
+    const listed = await context.fromSource((source) => source.admin.groups());
+    // While a coordinator moves, two brokers may list a group.
+    const groups = new Map(listed.filter(({ groupId }) => isSelected(groupId)).map((each) => [each.groupId, each]));
+    this.activity.keepOnly(groups);
+    const own = context.ownTopics();
+    const positions = await this.readSource([...groups.values()], own, findings, scope);
+    const copied = this.copied.groups();
+    const localGroups = positions.size + copied.size === 0 ? [] : await context.local.admin.groups();
+    const here = new Map(localGroups.map((group) => [group.groupId, group]));
+    for (const { groupId } of positions.keys()) copied.delete(groupId);
+    await this.checkPreviouslyCopied(copied, here, own, findings);
+    findings.count = [...positions].filter(([{ groupId: group }, all]) =>
+      all.some(({ topic }) => scope?.needs({ topic, group }) ?? true),
+    ).length;
+    const isRenewal = kind === 'periodic' && performance.now() - this.renewedAtMs > renewalIntervalMs;
+    const rule = kind === 'final' ? 'differences' : isRenewal ? 'renewal' : 'changes';
+    if (rule === 'changes') {
+      // Skip the log lookups for idle groups.
+      for (const [group, all] of positions) positions.set(group, this.copied.changedIn(group.groupId, all));
+    }
+    await this.write(await this.clamp(positions, own, findings), here, rule, findings);
+    if (isRenewal) this.renewedAtMs = performance.now();
+    await this.configs.copy([...groups.values()], findings);
+  }
+
+  /** Only groups with offsets in the mirror's topics. */
+  private async readSource(groups: readonly ListedGroup[], own: Topics, all: Findings, scope?: PromotionScope) {
+    const found: PositionsByGroup = new Map();
+    await inParallel(groups, requestsAtOnce, (group) => {
+      const { groupId } = group;
+      const findings = all.about({ group: groupId });
+      return findings.attempt(`The offsets of group ${groupId} cannot be read at the source`, async () => {
+        // Check for members before reading the offsets, because a member commits when it leaves.
+        const isActive = scope !== undefined && (await this.context.fromSource((source) => hasMembers(source, group)));
+        const { positions, pendingTopics } = await this.context.fromSource((source) =>
+          readPositions(source, group, (topic) => own.has(topic)),
+        );
+        const isNeeded = (topic: string) => scope?.needs({ topic }) ?? true;
+        if (pendingTopics.some(isNeeded))
+          findings.wait(`Group ${groupId} has offsets in an open transaction at the source.`);
+        if (positions.length > 0) found.set(group, positions);
+        this.activity.observe(groupId, positions, performance.now());
+        const needed = positions.filter(({ topic }) => isNeeded(topic));
+        if (needed.length === 0) return;
+        const blocker = isActive
+          ? `Group ${groupId} still has members at the source.`
+          : this.activity.blocker(group, needed, scope?.quietMs ?? 0, performance.now());
+        if (blocker !== null) findings.wait(blocker);
+        const isEmpty = scope === undefined ? group.groupState === 'Empty' : !isActive;
+        if (isShareGroup(group) && isEmpty) await this.checkRedeliveries(groupId, needed, findings);
+      });
+    });
+    return found;
+  }
+
+  /**
+   * Checks previously copied groups that this run did not copy. Listings omit unauthorized groups, so each is requested
+   * by name.
+   */
+  private async checkPreviouslyCopied(
+    former: ReadonlyMap<string, ReadonlySet<string>>,
+    here: Groups,
+    own: Topics,
+    all: Findings,
+  ) {
+    const { context } = this;
+    const [isSelected, isExcluded] = [groupSelection(context.definition), anyOf(context.definition.groupsExclude)];
+    const gone = new Set(former.keys().filter((group) => !here.has(group) || isExcluded(group)));
+    if (gone.size > 0) this.copied.forgetGroups(gone);
+    await inParallel(former, requestsAtOnce, async ([group, copiedTopics]) => {
+      if (gone.has(group) || !copiedTopics.values().some((topic) => own.has(topic))) return;
+      const findings = all.about({ group });
+      if (!isSelected(group))
+        return findings.refuse(
+          `Group ${group} is no longer copied, because the mirror's patterns do not match it. Exclude it, or delete it here.`,
+        );
+      await findings.attempt(`The offsets of group ${group} cannot be read at the source`, async () => {
+        if (await this.hasSourceOffsets(here.get(group)!, own))
+          findings.block(`The source has offsets of group ${group}, but does not list it.`);
+        else findings.skip(`Group ${group} no longer has offsets at the source, and keeps its last ones here.`);
+      });
+    });
+  }
+
+  private async hasSourceOffsets(group: ListedGroup, own: Topics): Promise<boolean> {
+    try {
+      const { positions } = await this.context.fromSource((source) =>
+        readPositions(source, group, (topic) => own.has(topic)),
+      );
+      return positions.length > 0;
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === errorCode.GROUP_ID_NOT_FOUND) return false;
+      throw error;
+    }
+  }
+
+  /** A promotion must not redeliver records, but per-record state cannot be read from the source. */
+  private async checkRedeliveries(group: string, positions: readonly PartitionPosition[], findings: Findings) {
+    const count = await this.context.fromSource((source) => countFinished(source, group, positions));
+    if (count === 0) return;
+    findings.block(
+      `Share group ${group} would get ${countText(count, 'finished record')} again, because only its start offsets are copied. ` +
+        'Let it finish the earlier records at the source, or accept that with --waive-groups.',
+    );
+  }
+
+  private async clamp(byGroup: PositionsByGroup, own: Topics, findings: Findings): Promise<PositionsByGroup> {
+    const partitions = new Map<string, TopicPartition>();
+    for (const positions of byGroup.values()) for (const each of positions) partitions.set(partitionName(each), each);
+    const used = [...new Set([...partitions.values()].map(({ topic }) => topic))].map((name) => own.get(name)!);
+    // The topics task reports deleted and recreated topics.
+    const aboutTopics = new Findings();
+    const originals = await withOriginals(this.context, used, aboutTopics);
+    findings.waitFor(aboutTopics);
+    const exists = ({ topic, partition }: TopicPartition) =>
+      originals.has(topic) && partition < own.get(topic)!.partitionCount;
+    const bounds = await this.readBounds([...partitions.values()].filter(exists), findings);
+    const clampOne = (position: PartitionPosition) => {
+      const known = bounds.get(partitionName(position));
+      if (known !== undefined && position.offset > known.highWatermark) findings.isEarly = true;
+      return known === undefined ? [] : clamped(position, known);
+    };
+    return new Map([...byGroup].map(([group, positions]) => [group, positions.flatMap(clampOne)]));
+  }
+
+  private async readBounds(partitions: readonly TopicPartition[], findings: Findings): Promise<Map<string, LogBounds>> {
+    const read = (at: 'earliest' | 'latest') =>
+      this.context.local.admin.tryOffsets(partitions.map(({ topic, partition }) => ({ topic, partition, at })));
+    const [starts, ends] = await Promise.all([read('earliest'), read('latest')]);
+    const bounds = new Map<string, LogBounds>();
+    for (const [index, partition] of partitions.entries()) {
+      const [name, start, end] = [partitionName(partition), starts[index]!, ends[index]!];
+      if (isError(start) || isError(end)) {
+        findings.isEarly = true;
+        findings
+          .about({ topic: partition.topic })
+          .block(`Offsets in partition ${name} are not copied: ${[start, end].find(isError)!.message}`);
+      } else bounds.set(name, { logStartOffset: start.offset, highWatermark: end.offset });
+    }
+    return bounds;
+  }
+
+  private async write(
+    byGroup: PositionsByGroup,
+    localGroups: Groups,
+    rule: WriteRule,
+    findings: Findings,
+  ): Promise<void> {
+    const { context, copied } = this;
+    await inParallel(byGroup, requestsAtOnce, async ([group, wanted]) => {
+      const { groupId } = group;
+      if (wanted.length === 0) return;
+      await findings.about({ group: groupId }).attempt(`The offsets of group ${groupId} are not copied`, async () => {
+        const here = localGroups.get(groupId);
+        const isActive = here !== undefined && (await hasMembers(context.local, here));
+        // The offsets of share groups and active groups do not expire, and setting a start offset discards delivery
+        // state.
+        const ownRule = rule === 'renewal' && (isActive || isShareGroup(group)) ? 'changes' : rule;
+        const local =
+          here === undefined && isShareGroup(group)
+            ? []
+            : (await readPositions(context.local, group, () => true)).positions;
+        // Start offsets have no metadata to distinguish a truncation from a replay.
+        const { write, kept } = copied.plan(groupId, wanted, local, ownRule, !isShareGroup(group));
+        if (kept.length > 0) findings.skip(`Group ${groupId} keeps the offsets that it has committed here.`);
+        const unwritten = new Set(isActive ? write : []);
+        for (const { topic } of unwritten) {
+          findings
+            .about({ group: groupId, topic })
+            .block(
+              `The offsets of group ${groupId} are not copied, because it has members here, and the source has newer ones.`,
+            );
+        }
+        if (write.length > 0 && !isActive) await writePositions(context.local, group, write);
+        copied.remember(
+          groupId,
+          wanted.filter((position) => !unwritten.has(position)),
+          kept,
+        );
+      });
+    });
+  }
+}

@@ -1,0 +1,113 @@
+import * as shape from '#engine/base/json-shapes.ts';
+import type { MirrorTable } from '#engine/base/mirror-store.ts';
+import { Semaphore } from '#engine/base/semaphore.ts';
+import type { SyncReport, SyncTask } from '#engine/protocol/mirror-report.ts';
+import { pause } from '../../common/pause.ts';
+import { Findings } from './findings.ts';
+import type { PromotionScope } from './promotion-scope.ts';
+import { FatalSyncError, type SyncContext } from './sync-context.ts';
+
+/** A `check` run finds a promotion's blockers. The `final` run precedes the promotion once there are none. */
+export type RunKind = 'periodic' | 'check' | 'final';
+
+/** A periodic run has no scope. */
+export type TaskWork = (findings: Findings, kind: RunKind, scope?: PromotionScope) => Promise<void>;
+
+const firstEarlyPauseMs = 100;
+
+interface LastSuccess {
+  readonly atMs: number;
+  readonly blockers: readonly string[];
+  readonly missingCount: number;
+}
+
+const lastSuccessShape = shape.fields<LastSuccess>({
+  atMs: shape.number,
+  blockers: shape.listOf(shape.text),
+  missingCount: shape.whole(0),
+});
+
+/** Runs one of the coordinator's tasks. Its runs never overlap, and do not wait for other tasks. */
+export class SyncRunner {
+  private readonly context: SyncContext;
+  private readonly work: TaskWork;
+  private readonly mutex = new Semaphore(() => 1);
+  private last: SyncReport;
+  private readonly successes: MirrorTable<LastSuccess>;
+  private wasBlocked = true;
+
+  constructor(context: SyncContext, task: SyncTask, work: TaskWork) {
+    this.context = context;
+    this.work = work;
+    this.successes = context.options.store.table('tasks', lastSuccessShape);
+    this.last = { task, succeededAtMs: null, count: 0, error: null, skipped: [] };
+  }
+
+  /** Reports an earlier coordinator's last result until a run succeeds here. */
+  get report(): SyncReport {
+    const stored = this.last.succeededAtMs === null ? this.successes.get(this.last.task) : undefined;
+    if (stored === undefined) return this.last;
+    const { atMs: storedSuccessMs, blockers, missingCount } = stored;
+    return { ...this.last, storedSuccessMs, skipped: blockers, blockers, missingCount };
+  }
+
+  /** Whether the last run would have allowed a promotion. */
+  get isHealthy(): boolean {
+    return !this.wasBlocked;
+  }
+
+  /** Resolves when the runs that have been requested so far have ended. */
+  idle(): Promise<void> {
+    return this.mutex.run(async () => undefined);
+  }
+
+  /** Resolves when the context is closed. */
+  async runPeriodically(): Promise<void> {
+    const { signal, definition } = this.context;
+    // Retry early at first, so that offsets for newly mirrored records need not wait a whole interval.
+    for (let earlyPauseMs = firstEarlyPauseMs; !signal.aborted; earlyPauseMs *= 2) {
+      const { isEarly } = await this.run('periodic');
+      await pause(Math.min(definition.refreshIntervalMs, isEarly ? earlyPauseMs : Infinity), signal);
+    }
+  }
+
+  /** Never rejects: a failure is one of the blockers. */
+  run(kind: RunKind, scope?: PromotionScope): Promise<Findings> {
+    return this.mutex.run(async () => {
+      const [findings, startMs] = [new Findings(), Date.now()];
+      try {
+        await this.context.readStore(findings);
+        await this.work(findings, kind, scope);
+        this.recordSuccess(findings, startMs);
+      } catch (error) {
+        addFailure(findings, `The mirror cannot copy ${this.last.task}`, error);
+        if (!this.context.signal.aborted) this.recordFailure((error as Error).message);
+      }
+      this.wasBlocked = findings.isBlocked;
+      return findings;
+    });
+  }
+
+  private recordSuccess({ count, missingCount, skipped, failures: blockers }: Findings, startMs: number): void {
+    const { name: mirror, logger } = this.context.options;
+    const { task, error, skipped: before } = this.last;
+    if (error !== null) logger.info({ mirror, task }, 'a mirror task has recovered');
+    const added = skipped.filter((sentence) => !before.includes(sentence));
+    if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task skipped some items');
+    this.last = { task, succeededAtMs: startMs, count, missingCount, error: null, skipped, blockers };
+    this.successes.set(task, { atMs: startMs, blockers, missingCount });
+  }
+
+  private recordFailure(error: string): void {
+    const { name: mirror, logger } = this.context.options;
+    if (this.last.error === null) logger.warn({ mirror, task: this.last.task, error }, 'a mirror task failed');
+    this.last = { ...this.last, error };
+  }
+}
+
+export function addFailure(findings: Findings, what: string, error: unknown): void {
+  const sentence = `${what}: ${(error as Error).message}`;
+  findings.hasFailed = true;
+  if (error instanceof FatalSyncError) findings.refuse(sentence);
+  else findings.block(sentence);
+}

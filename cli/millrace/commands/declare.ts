@@ -3,7 +3,7 @@ import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Context } from '../context.ts';
-import type { ApplyOptions } from '../declare/apply.ts';
+import type { ApplyOptions } from './apply.ts';
 
 export function addDeclare(program: Command, context: Context): void {
   const registry = new Option('--registry <url>', 'the URL of the schema registry').env('MILLRACE_REGISTRY');
@@ -22,8 +22,8 @@ export function addDeclare(program: Command, context: Context): void {
     .option('--secrets <folder>', "passwords of Strimzi's KafkaUser resources, as FOLDER/SECRET/KEY")
     .addOption(registry)
     .action(async (files: string[], { secrets }: { secrets?: string }, command: Command) => {
-      const { readFiles } = await import('../declare/read-files.ts');
-      const { apply } = await import('../declare/apply.ts');
+      const { readFiles } = await import('#features/declare/read-files.ts');
+      const { apply } = await import('./apply.ts');
       const declared = readFiles(files, secrets);
       const request = {
         holder: thisProcess('apply'),
@@ -41,8 +41,8 @@ export function addDeclare(program: Command, context: Context): void {
     .description('print the current state of the cluster as a file for `apply`')
     .addOption(registry)
     .action(async (own: { registry?: string }, command: Command) => {
-      const { sourcesOf } = await import('../declare/apply.ts');
-      const { exportText } = await import('../declare/kinds.ts');
+      const { sourcesOf } = await import('./apply.ts');
+      const { exportText } = await import('#features/declare/kinds.ts');
       await context.withClient(command, async (client, { format }) => {
         context.streams.stdout.write(await exportText(sourcesOf(client, own.registry, context), format === 'json'));
       });

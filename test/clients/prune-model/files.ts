@@ -1,6 +1,6 @@
 /**
  * The reference model of `apply --prune`: random files in each format, and what the file's own tool keeps. It uses no
- * code of `cli/millrace/declare`.
+ * code of `features/declare`.
  */
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Registry } from '#cli/millrace/declare/registry.ts';
 import { run } from '#cli/millrace/main.ts';
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
 import { alterConfigs } from '#client/alter-configs.ts';
@@ -12,6 +11,7 @@ import { allQuotas, changeQuotas } from '#client/quotas.ts';
 import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
 import { scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
+import { Registry } from '#features/declare/registry.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { freePort } from '../../support/nodes/free-port.ts';

@@ -17,8 +17,8 @@ import {
 } from '#engine/base/mirror.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult as Setting } from '#engine/protocol/generated/describe-configs-response.js';
-import { CommandError } from '#features/common/command-error.ts';
-import { defaultName } from '#features/common/text/entity-name.ts';
+import { CommandError } from '../../common/command-error.ts';
+import { defaultName } from '../../common/text/entity-name.ts';
 import type { GivenSettings } from '../desired-state.ts';
 import {
   byName,

@@ -1,5 +1,5 @@
 import { unescape as decoded } from 'node:querystring';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../common/command-error.ts';
 
 const timeoutMs = 60_000;
 

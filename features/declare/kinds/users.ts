@@ -2,7 +2,7 @@
 import type { Client } from '#client/client.ts';
 import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
 import { type ScramMechanism, scramIterations } from '#engine/security/sasl/mechanisms.ts';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../../common/command-error.ts';
 import type { DeclaredUser, DesiredState } from '../desired-state.ts';
 import { byName, type PlanContext, type Sources, type Step } from '../steps.ts';
 import { protectedFlag, protectionOfUsers, type UserProtection } from './protected-users.ts';

@@ -3,7 +3,7 @@ import { KafkaError } from '#client/errors.ts';
 import { didYouMean } from '#engine/base/similar-word.ts';
 import { dynamicOnlyBrokerKeys, nodeKeys } from '#engine/metadata/config/definitions.ts';
 import { brokerSynonyms } from '#engine/metadata/config/synonyms.ts';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../../common/command-error.ts';
 import type { GivenSettings } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DesiredState } from '#cli/millrace/declare/desired-state.ts';
-import { readFiles } from '#cli/millrace/declare/read-files.ts';
 import { aclOperation, aclPattern, aclResource } from '#engine/security/acl-codes.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { makeTempDir } from '../../../../support/nodes/temp-dir.ts';
-import fc from '../../../../support/samples/fast-check.ts';
+import type { DesiredState } from '#features/declare/desired-state.ts';
+import { readFiles } from '#features/declare/read-files.ts';
+import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
+import fc from '../../../support/samples/fast-check.ts';
 
 const home = makeTempDir();
 

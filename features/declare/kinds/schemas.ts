@@ -1,5 +1,5 @@
 /** Subjects of a schema registry. */
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../../common/command-error.ts';
 import type { DeclaredSubject, SchemaVersion } from '../desired-state.ts';
 import type { Registry } from '../registry.ts';
 import type { PlanContext, Sources, Step } from '../steps.ts';

@@ -1,8 +1,8 @@
 /** An entry of the section `mirrors`. Its fields are the flags of `millrace mirror create`. */
 import { InvalidArgumentError } from 'commander';
 import { mirrorNamePattern } from '#engine/base/mirror.ts';
-import { exactDurationText, parseRate } from '#features/common/text/units.ts';
-import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
+import { exactDurationText, parseRate } from '../../common/text/units.ts';
+import type { MirrorOptions } from '../../mirror/admin/definitions.ts';
 import {
   checkedPattern,
   defaultOptions,
@@ -11,8 +11,8 @@ import {
   parseRefreshInterval,
   parseServers,
   parseStartTime,
-} from '#features/mirror/setup/options.ts';
-import { splitRegistryUrl } from '#features/mirror/setup/source.ts';
+} from '../../mirror/setup/options.ts';
+import { splitRegistryUrl } from '../../mirror/setup/source.ts';
 import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';

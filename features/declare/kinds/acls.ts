@@ -2,7 +2,7 @@
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
 import { type AclContent, contentOf } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, wildcard } from '#engine/security/acl-codes.ts';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../../common/command-error.ts';
 import type { DesiredState } from '../desired-state.ts';
 import { resourceKeys } from '../formats/own.ts';
 import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';

@@ -6,9 +6,9 @@ import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { namesText } from '#features/common/text/names-text.ts';
-import { definitionsIn, lacksMirroring, surveyBrokers } from '#features/mirror/admin/brokers.ts';
+import { CommandError } from '../../common/command-error.ts';
+import { namesText } from '../../common/text/names-text.ts';
+import { definitionsIn, lacksMirroring, surveyBrokers } from '../../mirror/admin/brokers.ts';
 import {
   changeMirror,
   checkNewMirror,
@@ -17,17 +17,12 @@ import {
   initialDefinition,
   removeMirror,
   setMirrorState,
-} from '#features/mirror/admin/definitions.ts';
-import { creationFailure, startFailure, untilStarted } from '#features/mirror/admin/first-run.ts';
-import { mirrorProblems } from '#features/mirror/admin/problems.ts';
-import { readMirrorStatus, skippedIn } from '#features/mirror/admin/status.ts';
-import {
-  checkKeptProperties,
-  checkSameSource,
-  connectSource,
-  storedProperties,
-} from '#features/mirror/setup/source.ts';
-import { topicSelection } from '#features/mirror/sync/selection.ts';
+} from '../../mirror/admin/definitions.ts';
+import { creationFailure, startFailure, untilStarted } from '../../mirror/admin/first-run.ts';
+import { mirrorProblems } from '../../mirror/admin/problems.ts';
+import { readMirrorStatus, skippedIn } from '../../mirror/admin/status.ts';
+import { checkKeptProperties, checkSameSource, connectSource, storedProperties } from '../../mirror/setup/source.ts';
+import { topicSelection } from '../../mirror/sync/selection.ts';
 import type { DeclaredMirror } from '../desired-state.ts';
 import { mirrorFields } from '../formats/mirror.ts';
 import type { PlanContext, Sources, Step } from '../steps.ts';

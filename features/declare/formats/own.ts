@@ -1,7 +1,7 @@
 /** Millrace's own format, which extends that of kafka-gitops with further sections. */
 import { addressQuotaNames, quotaNames } from '#client/quotas.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
-import { defaultName } from '#features/common/text/entity-name.ts';
+import { defaultName } from '../../common/text/entity-name.ts';
 import type { DesiredState, SchemaVersion } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';

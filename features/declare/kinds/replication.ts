@@ -4,9 +4,9 @@ import type { Client } from '#client/client.ts';
 import type { KnownPartition, KnownTopic } from '#client/cluster.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { readDisks } from '#features/balance/survey.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { countText } from '#features/common/text/count-text.ts';
+import { readDisks } from '../../balance/survey.ts';
+import { CommandError } from '../../common/command-error.ts';
+import { countText } from '../../common/text/count-text.ts';
 import { type Difference, type PlanContext, type Step, splitIntoRequests } from '../steps.ts';
 import type { SettingsByName } from './configs.ts';
 

@@ -1,4 +1,4 @@
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../common/command-error.ts';
 import { type Field, readText } from './field.ts';
 
 /** A value stored outside the declaring file. It is read on demand and never printed. */

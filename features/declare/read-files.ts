@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../common/command-error.ts';
 import { DesiredState } from './desired-state.ts';
 import { parseFields, readText } from './field.ts';
 import { isJulie, readJulie } from './formats/julie.ts';

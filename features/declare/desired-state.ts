@@ -12,9 +12,9 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import type { ScramMechanism } from '#engine/security/sasl/mechanisms.ts';
-import { CommandError } from '#features/common/command-error.ts';
-import { entityName } from '#features/common/text/entity-name.ts';
-import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
+import { CommandError } from '../common/command-error.ts';
+import { entityName } from '../common/text/entity-name.ts';
+import type { MirrorOptions } from '../mirror/admin/definitions.ts';
 import type { Field } from './field.ts';
 import type { Secret } from './secrets.ts';
 

@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import { didYouMean } from '#engine/base/similar-word.ts';
-import { CommandError } from '#features/common/command-error.ts';
+import { CommandError } from '../common/command-error.ts';
 
 const maxFileBytes = 16 * 1024 * 1024;
 /** Alias expansion could turn a short file into billions of values. */

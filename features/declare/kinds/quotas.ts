@@ -1,5 +1,5 @@
 import { allQuotas, changeQuotas, type EntityLimits, type EntityNames } from '#client/quotas.ts';
-import { defaultName, entityName } from '#features/common/text/entity-name.ts';
+import { defaultName, entityName } from '../../common/text/entity-name.ts';
 import type { DesiredState } from '../desired-state.ts';
 import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 

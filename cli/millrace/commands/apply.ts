@@ -3,12 +3,19 @@ import { CommandError } from '#features/common/command-error.ts';
 import { isConfirmed } from '#features/common/confirm.ts';
 import type { WithLease } from '#features/common/lease/cluster-lease.ts';
 import { printable } from '#features/common/text/printable.ts';
+import type { DesiredState } from '#features/declare/desired-state.ts';
+import {
+  changesOf,
+  executeLeased,
+  type PlanOptions,
+  planContextOf,
+  pluralize,
+  waitForConvergence,
+} from '#features/declare/execute.ts';
+import { makePlan } from '#features/declare/kinds.ts';
+import { Registry } from '#features/declare/registry.ts';
+import type { Difference, Sources } from '#features/declare/steps.ts';
 import type { CommonOptions, Context } from '../context.ts';
-import type { DesiredState } from './desired-state.ts';
-import { changesOf, executeLeased, type PlanOptions, planContextOf, pluralize, waitForConvergence } from './execute.ts';
-import { makePlan } from './kinds.ts';
-import { Registry } from './registry.ts';
-import type { Difference, Sources } from './steps.ts';
 
 export interface ApplyOptions extends CommonOptions, PlanOptions {
   readonly dryRun?: true;

@@ -139,7 +139,11 @@ if (bundler !== null) {
     banner: { js: urlOfRequired },
   } satisfies BuildOptions;
   await bundler.build({ ...commonJs, entryPoints: ['workers/embedded.ts', 'workers/cached-embedded.ts'] });
-  await bundler.build({ ...commonJs, entryPoints: ['embed/bundled.ts'], plugins: [builtinsWithoutRequire] });
+  await bundler.build({
+    ...commonJs,
+    entryPoints: { 'embed/bundled': 'features/embed/bundled.ts' },
+    plugins: [builtinsWithoutRequire],
+  });
   const scripts = globSync('**/*.{js,cjs}', { cwd: partial }).map((path) => join(partial, path));
   await Promise.all(scripts.map((path) => shortenLocalNames(path, bundler)));
   const ofConsole = await buildConsole(join(partial, 'console'));

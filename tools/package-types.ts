@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { repositoryRoot } from './source-files.ts';
 
-/** Files in embed/ that package.json exports, each with its functions and classes. */
+/** Files in features/embed that package.json exports, each with its functions and classes. */
 export const packageEntries = { index: ['startBroker', 'startCluster'], queue: ['openQueue', 'UnrecoverableError'] };
 const entries = Object.keys(packageEntries);
 
@@ -25,7 +25,8 @@ function declarationsOf(name: string, folder: string, found = new Map<string, st
   found.set(name, text);
   for (const [, imported] of text.matchAll(/^(?:import|export) .* from '(.*)';$/gm)) {
     const other = /^\.\/([\w-]+)\.ts$/.exec(imported!)?.[1];
-    if (other === undefined) throw new Error(`embed/${name}.ts exports types of ${imported}, which the package lacks`);
+    if (other === undefined)
+      throw new Error(`features/embed/${name}.ts exports types of ${imported}, which the package lacks`);
     declarationsOf(other, folder, found);
   }
   return found;
@@ -34,9 +35,9 @@ function declarationsOf(name: string, folder: string, found = new Map<string, st
 export function writePackageTypes(folder: string): void {
   const made = mkdtempSync(join(tmpdir(), 'millrace-types-'));
   try {
-    const files = [...entries.map((name) => `embed/${name}.ts`), '--outDir', made, '--rootDir', '.'];
+    const files = [...entries.map((name) => `features/embed/${name}.ts`), '--outDir', made, '--rootDir', '.'];
     execFileSync('node_modules/.bin/tsc', [...options, ...language, ...files], { cwd: repositoryRoot });
-    for (const [name, text] of entries.flatMap((entry) => [...declarationsOf(entry, join(made, 'embed'))]))
+    for (const [name, text] of entries.flatMap((entry) => [...declarationsOf(entry, join(made, 'features/embed'))]))
       for (const [ending, imported] of endings)
         writeFileSync(join(folder, name + ending), text.replaceAll(/(from '\.\/[\w-]+)\.ts'/g, `$1${imported}'`));
   } finally {

@@ -1,7 +1,7 @@
 /** Tests Confluent's JavaScript schema registry client, which installs 280 packages. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { untilResponds } from '../support/nodes/until.ts';

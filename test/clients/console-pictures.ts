@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { type Client, connect } from '#client/client.ts';
-import { type Cluster, startCluster } from '../../embed/index.ts';
+import { type Cluster, startCluster } from '#features/embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { startBrowser } from './browser.ts';
 

@@ -5,7 +5,7 @@ import { alterConfigs } from '#client/alter-configs.ts';
 import { type Client, connect } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { retryOf } from '#client/retries.ts';
-import type { Broker } from '../../embed/index.ts';
+import type { Broker } from '#features/embed/index.ts';
 import { joinAsStreams } from '../support/clients/streams-member.ts';
 import { waitTimeoutMs } from '../support/nodes/until.ts';
 

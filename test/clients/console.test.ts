@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import { Gateway } from '../../gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { eventually, untilResponds } from '../support/nodes/until.ts';

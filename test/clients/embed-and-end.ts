@@ -1,5 +1,5 @@
 /** Run by test/clients/embed-ends.test.ts. Starts nodes, prints their PIDs, and exits in the requested way. */
-import { startBroker, startCluster } from '../../embed/index.ts';
+import { startBroker, startCluster } from '#features/embed/index.ts';
 
 const [way] = process.argv.slice(2);
 if (way === 'wait') {

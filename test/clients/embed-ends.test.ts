@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';
 import { until } from '../support/nodes/until.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';

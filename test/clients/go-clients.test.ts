@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { longTest } from '../support/nodes/run-length.ts';

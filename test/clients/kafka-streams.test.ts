@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import { rebalancesOf } from '#client/groups.ts';
 import { describeStreamsGroup } from '#client/streams-groups.ts';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startBroker } from '../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';

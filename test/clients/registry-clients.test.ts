@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
 import { ConfluentSchemaRegistry, Consumer, MessagesStreamModes } from '@platformatic/kafka';
 import { connect } from '#client/client.ts';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { runCommand } from '../support/nodes/run-command.ts';

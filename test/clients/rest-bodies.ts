@@ -1,7 +1,7 @@
 /** REST proxy tests for request bodies. They use the broker of `rest-proxy.test.ts`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Broker } from '../../embed/index.ts';
+import type { Broker } from '#features/embed/index.ts';
 
 /** Loosely typed, because responses vary and the tests only compare individual values. */
 export interface Body {

@@ -1,7 +1,7 @@
 /** Checks details of Confluent REST Proxy compatibility, on a broker with topic auto-creation disabled. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { byLength } from '../support/nodes/run-length.ts';

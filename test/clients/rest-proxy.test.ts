@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import { CallerClients } from '../../gateway/caller-clients.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { makeApplication } from '../../gateway/http/application.ts';

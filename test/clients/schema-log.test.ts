@@ -11,7 +11,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaSchemaLog } from '#features/common/schemas/schema-log.ts';
 import { RegistryState } from '#features/common/schemas/state.ts';
 import type { StoredRecord } from '#features/common/schemas/stored-records.ts';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import { Registry } from '../../gateway/registry/registry.ts';
 import { registryWarnings } from '../../gateway/registry/warnings.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';

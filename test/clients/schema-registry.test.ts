@@ -6,7 +6,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
-import { type Broker, startBroker } from '../../embed/index.ts';
+import { type Broker, startBroker } from '#features/embed/index.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';

@@ -7,7 +7,7 @@ import { alterConfigs } from '#client/alter-configs.ts';
 import { connect } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { shareGroupOffsets } from '#client/share-groups.ts';
-import { startCluster } from '../../embed/index.ts';
+import { startCluster } from '#features/embed/index.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { type CommandResult, runCommand } from '../support/nodes/run-command.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '#client/client.ts';
-import { type Cluster, startCluster } from '../../embed/index.ts';
+import { type Cluster, startCluster } from '#features/embed/index.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { untilFailed, untilMirrored } from '../support/clients/mirrored-logs.ts';
 import { byLength } from '../support/nodes/run-length.ts';

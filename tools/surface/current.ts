@@ -77,7 +77,10 @@ async function scriptLines(): Promise<string[]> {
 }
 
 async function exportLines(): Promise<string[]> {
-  const entries = { '.': await import('../../embed/index.ts'), './queue': await import('../../embed/queue.ts') };
+  const entries = {
+    '.': await import('#features/embed/index.ts'),
+    './queue': await import('#features/embed/queue.ts'),
+  };
   const names = Object.entries(entries).flatMap(([entry, all]) => Object.keys(all).map((name) => `${entry} ${name}`));
   return [...Object.keys(manifest.exports), ...names].map((name) => `export ${name}`);
 }

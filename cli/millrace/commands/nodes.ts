@@ -5,7 +5,7 @@ import { workFolder } from '#features/common/installation.ts';
 import { clusterLimits } from '#features/common/local-cluster/layout.ts';
 import { type ClusterFlags, clusterOptions } from '../cluster/options.ts';
 import { type Context, collect, wholeNumber } from '../context.ts';
-import type { FaultStartOptions } from '../faults/start-with-faults.ts';
+import type { FaultStartOptions } from './start-with-faults.ts';
 
 /** These commands act on the local machine, so the connection options do not apply. */
 const local = { showGlobalOptions: false };
@@ -26,7 +26,7 @@ export function addNodes(program: Command, context: Context): void {
     .action(async (file: string | undefined, options: FaultStartOptions & { readonly faults?: true }) => {
       if (options.faults === undefined) throw new CommandError('`start` must be the first argument');
       if (file !== undefined) throw new CommandError('--faults takes no properties file; use --override key=value');
-      const { startWithFaults } = await import('../faults/start-with-faults.ts');
+      const { startWithFaults } = await import('./start-with-faults.ts');
       await startWithFaults(options, context);
     });
 

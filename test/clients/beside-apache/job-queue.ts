@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
-import { openQueue, UnrecoverableError } from '../../../embed/queue.ts';
+import { openQueue, UnrecoverableError } from '#features/embed/queue.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';

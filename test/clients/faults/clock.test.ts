@@ -7,8 +7,8 @@ import { connect } from '#client/client.ts';
 import { describeGroup } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { describeTransaction } from '#features/common/transactions/coordinated.ts';
-import { startBroker } from '../../../embed/index.ts';
-import { type Job, openQueue } from '../../../embed/queue.ts';
+import { startBroker } from '#features/embed/index.ts';
+import { type Job, openQueue } from '#features/embed/queue.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const hourMs = 3_600_000;

@@ -5,7 +5,7 @@ import { after, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type FaultRule, startCluster } from '../../../embed/index.ts';
+import { type FaultRule, startCluster } from '#features/embed/index.ts';
 import { byLength } from '../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';

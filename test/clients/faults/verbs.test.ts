@@ -8,7 +8,7 @@ import { connect } from '#client/client.ts';
 import { findCoordinator } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { startCluster } from '../../../embed/index.ts';
+import { startCluster } from '#features/embed/index.ts';
 import { until } from '../../support/nodes/until.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
 

@@ -6,8 +6,8 @@ import { alterConfigs } from '#client/alter-configs.ts';
 import { connect } from '#client/client.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
-import { startBroker, startCluster } from '../../../embed/index.ts';
-import { type Job, openQueue, UnrecoverableError } from '../../../embed/queue.ts';
+import { startBroker, startCluster } from '#features/embed/index.ts';
+import { type Job, openQueue, UnrecoverableError } from '#features/embed/queue.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { until } from '../../support/nodes/until.ts';
 

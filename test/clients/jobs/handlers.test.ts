@@ -7,9 +7,9 @@ import { connect } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { shareGroupOffsets } from '#client/share-groups.ts';
 import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
-import { startBroker } from '../../../embed/index.ts';
-import { type Job, type JobQueueOptions, openQueue, UnrecoverableError } from '../../../embed/queue.ts';
-import type { TopicOptions } from '../../../embed/types.ts';
+import { startBroker } from '#features/embed/index.ts';
+import { type Job, type JobQueueOptions, openQueue, UnrecoverableError } from '#features/embed/queue.ts';
+import type { TopicOptions } from '#features/embed/types.ts';
 import { until } from '../../support/nodes/until.ts';
 
 const lockMs = 1500;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { openSync, writeSync } from 'node:fs';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { type Job, openQueue } from '../../../embed/queue.ts';
+import { type Job, openQueue } from '#features/embed/queue.ts';
 import { badJobs } from './model.ts';
 
 const [brokers, file, concurrency, timeoutMs = 'Infinity'] = process.argv.slice(2);

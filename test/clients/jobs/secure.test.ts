@@ -6,7 +6,7 @@ import { alterConfigs } from '#client/alter-configs.ts';
 import { connect } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
-import { openQueue } from '../../../embed/queue.ts';
+import { openQueue } from '#features/embed/queue.ts';
 import { smallGroups } from '../../support/apache/plain-node.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';

@@ -5,7 +5,7 @@ import { after, type TestContext, test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { commitOffsets, groupOffsets } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { type Cluster, startBroker, startCluster } from '../../../embed/index.ts';
+import { type Cluster, startBroker, startCluster } from '#features/embed/index.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';

@@ -6,7 +6,7 @@ import { after, test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { startBroker } from '../../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../support/apache/zookeeper-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';

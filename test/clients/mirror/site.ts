@@ -2,7 +2,7 @@
 import { type Client, connect } from '#client/client.ts';
 import { commitOffsets, groupOffsets } from '#client/groups.ts';
 import { withRetries } from '#client/with-retries.ts';
-import { type Cluster, type ClusterOptions, startCluster } from '../../../embed/index.ts';
+import { type Cluster, type ClusterOptions, startCluster } from '#features/embed/index.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { until } from '../../support/nodes/until.ts';
 

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { clientSettings } from '#features/common/connect.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
-import { startBroker } from '../../../embed/index.ts';
+import { startBroker } from '#features/embed/index.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';

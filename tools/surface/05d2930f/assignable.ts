@@ -1,6 +1,6 @@
 /** Compiles as long as programs that were written against the types of release 05d2930f compile. */
-import type * as now from '../../../embed/index.ts';
-import type * as nowQueue from '../../../embed/queue.ts';
+import type * as now from '#features/embed/index.ts';
+import type * as nowQueue from '#features/embed/queue.ts';
 import type * as oldFaults from './fault-types.ts';
 import type * as oldJobs from './job-types.ts';
 import type * as oldQueue from './queue-types.ts';

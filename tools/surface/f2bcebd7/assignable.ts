@@ -1,6 +1,6 @@
 /** Compiles as long as programs that were written against the types of release f2bcebd7 compile. */
-import type * as now from '../../../embed/index.ts';
-import type * as nowQueue from '../../../embed/queue.ts';
+import type * as now from '#features/embed/index.ts';
+import type * as nowQueue from '#features/embed/queue.ts';
 import type * as oldQueue from './queue-types.ts';
 import type * as old from './types.ts';
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import type { ProducerSettings } from '#client/producer.ts';
-import { type Cluster, startCluster } from '../../../../embed/index.ts';
+import { type Cluster, startCluster } from '#features/embed/index.ts';
 import { startApacheKafka } from '../../../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { requireJars } from '../../../support/apache/maven-jars.ts';

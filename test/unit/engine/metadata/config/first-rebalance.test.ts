@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
 import { layOut, layoutProperties as ofCluster } from '#features/common/local-cluster/layout.ts';
+import { embeddedProperties as ofTest } from '#features/embed/properties.ts';
 import { repositoryRoot } from '#tools/source-files.ts';
-import { embeddedProperties as ofTest } from '../../../../../embed/properties.ts';
 
 const delayMs = (properties: ReadonlyMap<string, string>): number =>
   parseBrokerConfig(properties).values.number('group.initial.rebalance.delay.ms');

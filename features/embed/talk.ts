@@ -7,7 +7,7 @@ import type { ConsumerRecord } from '#client/read-records.ts';
 import { monotonicMs, sleep } from '#client/timers.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { helperClientId } from '../faults/helper-client.ts';
+import { helperClientId } from './faults/helper-client.ts';
 import type {
   ClusterNode,
   GroupOptions,

@@ -2,10 +2,10 @@
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { isAllowedHost } from '#engine/io/net/loopback.ts';
-import type { AddedFault } from '../../../embed/added-fault.ts';
-import type { FaultRule } from '../../../embed/fault-types.ts';
-import type { EmbeddedCluster } from '../../../embed/local-cluster.ts';
-import { FieldReader } from '../../../faults/field-reader.ts';
+import type { AddedFault } from './added-fault.ts';
+import type { FaultRule } from './fault-types.ts';
+import { FieldReader } from './faults/field-reader.ts';
+import type { EmbeddedCluster } from './local-cluster.ts';
 
 const maxBodyBytes = 64 * 1024;
 

@@ -14,7 +14,7 @@ export function nodeProgram(): string {
   return found;
 }
 
-/** This module lies in embed/ of a checkout, and in dist/embed/ of a package. */
+/** This module lies in features/embed/ of a checkout, and in dist/embed/ of a package. */
 function packageRoot(directory: string): string {
   if (existsSync(join(directory, 'bin/millrace.js'))) return directory;
   const parent = dirname(directory);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AdvancedClock } from '../../../faults/node/advanced-clock.ts';
-import fc from '../../support/samples/fast-check.ts';
-import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
+import { AdvancedClock } from '#features/embed/faults/node/advanced-clock.ts';
+import fc from '../../../../support/samples/fast-check.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const step = fc.tuple(
   fc.constantFrom('schedule', 'schedule', 'cancel', 'pass', 'jump'),

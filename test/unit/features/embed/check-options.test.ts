@@ -6,7 +6,7 @@ import {
   checkOptions,
   checkTopics,
   readOptionNames,
-} from '../../../embed/check-options.ts';
+} from '#features/embed/check-options.ts';
 
 test('an unknown option causes a warning that names it, and no error', (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});

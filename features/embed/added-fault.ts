@@ -1,6 +1,6 @@
 import { monotonicMs, sleep } from '#client/timers.ts';
-import type { FaultDirectory } from '../faults/fault-directory.ts';
 import type { Fault } from './fault-types.ts';
+import type { FaultDirectory } from './faults/fault-directory.ts';
 
 const triggerTimeoutMs = 30_000;
 const pollMs = 2;

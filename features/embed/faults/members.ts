@@ -7,7 +7,7 @@ import { KafkaError, throwIfError } from '#client/errors.ts';
 import { monotonicMs, sleep } from '#client/timers.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { describeTransaction, terminateTransaction } from '#features/common/transactions/coordinated.ts';
+import { describeTransaction, terminateTransaction } from '../../common/transactions/coordinated.ts';
 
 /** A field that is undefined matches every member. */
 export interface MemberFilter {

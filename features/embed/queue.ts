@@ -8,10 +8,10 @@
 import './node-version.ts';
 import { type Client, connect } from '#client/client.ts';
 import { ignoredKeys } from '#client/client-properties.ts';
-import { clientSettings } from '#features/common/connect.ts';
+import { clientSettings } from '../common/connect.ts';
 import { checkNames, requireKnownNames } from './check-options.ts';
 import type { JobQueue, JobQueueOptions } from './job-types.ts';
-import { deliveryTimeoutKey, TopicQueue } from './jobs/topic-queue.ts';
+import { deliveryTimeoutKey, TopicQueue } from './queue/topic-queue.ts';
 import type { Queue, QueueOptions } from './queue-types.ts';
 
 export type {

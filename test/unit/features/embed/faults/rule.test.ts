@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkRule } from '../../../faults/rule.ts';
-import fc from '../../support/samples/fast-check.ts';
+import { checkRule } from '#features/embed/faults/rule.ts';
+import fc from '../../../../support/samples/fast-check.ts';
 
 const lose = { effect: 'lose-response' };
 

@@ -6,12 +6,12 @@ import type { AddressInfo } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
 import { CommandError } from '#features/common/command-error.ts';
 import { keyAndValue } from '#features/common/text/key-and-value.ts';
-import { nodeProgram } from '../../../embed/installation.ts';
-import { EmbeddedCluster } from '../../../embed/local-cluster.ts';
-import { RefusedStart } from '../../../embed/node-process.ts';
+import { faultApi } from '#features/embed/fault-api.ts';
+import { nodeProgram } from '#features/embed/installation.ts';
+import { EmbeddedCluster } from '#features/embed/local-cluster.ts';
+import { RefusedStart } from '#features/embed/node-process.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { Context } from '../context.ts';
-import { faultApi } from './fault-api.ts';
 
 export interface FaultStartOptions {
   readonly override?: readonly string[];

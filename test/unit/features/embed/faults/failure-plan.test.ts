@@ -4,9 +4,9 @@ import { apiTable } from '#engine/protocol/api-table.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import type { MessageCodec } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { type ApiName, canFail, canMatchBy, type Fields } from '../../../faults/api-shapes.ts';
-import { planFailure } from '../../../faults/node/failure-plan.ts';
-import { Matcher } from '../../../faults/node/matching.ts';
+import { type ApiName, canFail, canMatchBy, type Fields } from '#features/embed/faults/api-shapes.ts';
+import { planFailure } from '#features/embed/faults/node/failure-plan.ts';
+import { Matcher } from '#features/embed/faults/node/matching.ts';
 
 const topicId = 'moKf96qFXlheT5A2kpuclQ';
 const code = 56;

@@ -4,22 +4,11 @@ import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileS
 /** Each bundle's source folders, and the file in dist/ that holds the stamp of the sources it was built from. */
 export const bundles = {
   broker: {
-    folders: ['bin', 'client', 'engine', 'faults', 'gateway', 'mirror', 'native-bindings', 'operations', 'workers'],
+    folders: ['bin', 'client', 'engine', 'features', 'native-bindings', 'workers'],
     stamp: 'dist/stamp',
   },
   commands: {
-    folders: [
-      'bin',
-      'cli',
-      'client',
-      'embed',
-      'engine',
-      'faults',
-      'gateway',
-      'mirror',
-      'native-bindings',
-      'operations',
-    ],
+    folders: ['bin', 'cli', 'client', 'engine', 'features', 'native-bindings'],
     stamp: 'dist/cli/stamp',
   },
 };

@@ -35,7 +35,7 @@ const sharingEntries = [
   'workers/gateway.ts',
   'workers/mirror.ts',
   'workers/remote.ts',
-  'gateway/work-on-schemas.ts',
+  'features/gateway/work-on-schemas.ts',
   payloadJob,
 ];
 
@@ -92,7 +92,7 @@ async function buildConsole(outDir: string): Promise<string[]> {
   const { build } = await import('vite');
   const modules: string[] = [];
   await build({
-    configFile: join(repositoryRoot, 'console/vite.config.ts'),
+    configFile: join(repositoryRoot, 'features/gateway/console-ui/vite.config.ts'),
     build: { outDir, emptyOutDir: true },
     plugins: [{ name: 'modules', moduleParsed: ({ id }) => void modules.push(id) }],
   });

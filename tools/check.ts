@@ -7,7 +7,7 @@ const steps: readonly (readonly [string, readonly string[]])[] = [
   ['node', ['tools/generate/main.ts']],
   ['tsc', ['-p', 'tsconfig.json']],
   ['tsc', ['-p', 'tsconfig.pure.json']],
-  ['tsc', ['-p', 'console']],
+  ['tsc', ['-p', 'features/gateway/console-ui']],
   ['biome', ['ci', '--error-on-warnings']],
   ['knip', ['--no-progress']],
   ['node', ['tools/generate/configuration.ts', '--check']],

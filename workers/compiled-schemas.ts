@@ -2,10 +2,10 @@ import { payloadLimits } from '#engine/base/payload-limits.ts';
 import type { SchemaIds, SchemaName } from '#engine/base/schema-ids.ts';
 import { runWithTimeout } from '#engine/io/time-limit.ts';
 import { describeSchema } from '#engine/protocol/records/schema-reference.ts';
-import { compileValidator } from '../gateway/payload-checks/compile.ts';
-import { SchemaRequests } from '../gateway/payload-checks/schema-requests.ts';
-import type { SchemaResponse, StoredSchema } from '../gateway/payload-checks/schema-responses.ts';
-import type { PayloadValidator } from '../gateway/payload-checks/schema-violation.ts';
+import { compileValidator } from '#features/gateway/payload-checks/compile.ts';
+import { SchemaRequests } from '#features/gateway/payload-checks/schema-requests.ts';
+import type { SchemaResponse, StoredSchema } from '#features/gateway/payload-checks/schema-responses.ts';
+import type { PayloadValidator } from '#features/gateway/payload-checks/schema-violation.ts';
 
 export interface CompiledSchema {
   readonly findMisfit: PayloadValidator;

@@ -11,9 +11,9 @@ import { httpListener, listenerValues, protocolOf, usesTls } from '#engine/secur
 import { localClients, nodeClients, ownService } from '#engine/security/sasl/node-clients.ts';
 import { textsOf, tlsSettings } from '#engine/security/tls-settings.ts';
 import type { GatewayPeer, GatewayTask } from '#engine/threads/gateway-task.ts';
-import { type AccessSettings, accessSettings } from '../gateway/access-settings.ts';
-import type { CallerSettings } from '../gateway/caller-connections.ts';
-import { type CertificateSource, certificateSource } from '../gateway/http/certificates.ts';
+import { type AccessSettings, accessSettings } from '#features/gateway/access-settings.ts';
+import type { CallerSettings } from '#features/gateway/caller-connections.ts';
+import { type CertificateSource, certificateSource } from '#features/gateway/http/certificates.ts';
 
 const onlyCertificates =
   'the listeners of this broker require client certificates, which the gateway cannot present for its callers: add a SASL listener that requires none';

@@ -3,8 +3,8 @@ import { assert } from '#engine/base/assert.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import type { GatewayTask } from '#engine/threads/gateway-task.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
-import { backupSettings } from '../gateway/console/backups.ts';
-import { Gateway } from '../gateway/gateway.ts';
+import { backupSettings } from '#features/gateway/console/backups.ts';
+import { Gateway } from '#features/gateway/gateway.ts';
 import { gatewayConnections } from './gateway-connections.ts';
 import { TrafficHistory } from './traffic-history.ts';
 

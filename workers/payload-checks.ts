@@ -13,7 +13,7 @@ import type {
 import { errorCode } from '#engine/protocol/errors.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { describeSchema, type RecordPart, SchemaReference } from '#engine/protocol/records/schema-reference.ts';
-import type { PayloadValidator } from '../gateway/payload-checks/schema-violation.ts';
+import type { PayloadValidator } from '#features/gateway/payload-checks/schema-violation.ts';
 import { CompiledSchemas } from './compiled-schemas.ts';
 
 /** Why a batch is refused as a whole. */

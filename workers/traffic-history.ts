@@ -2,7 +2,7 @@ import { bucketCount, quantileMs } from '#engine/metrics/latency-buckets.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import { sumKey, sumThreads } from '#engine/metrics/thread-sums.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import type { TrafficSample } from '../gateway/console/traffic.ts';
+import type { TrafficSample } from '#features/gateway/console/traffic.ts';
 
 const intervalMs = 5000;
 /** Samples for one hour. */

@@ -8,7 +8,7 @@ export interface GatewayTask {
   /** The key with which the gateway signs the addresses of its callers. */
   readonly incarnationId: string;
   readonly listeners: readonly { readonly host: string; readonly port: number; readonly isEncrypted?: true }[];
-  /** See `HostRules` in gateway/http/server.ts. */
+  /** See `HostRules` in features/gateway/http/server.ts. */
   readonly hosts: { readonly allowed: readonly string[]; readonly isOpen: boolean };
   readonly version: string;
   /** Cells of the shards' metrics. */

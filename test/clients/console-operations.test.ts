@@ -15,7 +15,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
 import { ClusterClaims } from '#features/common/lease/claims.ts';
 import { startBroker } from '#features/embed/index.ts';
-import { bytes } from '../../console/texts.ts';
+import { bytes } from '#features/gateway/console-ui/texts.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { openTransaction, writeInTransaction } from '../support/clients/open-transactions.ts';

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { type Client, connect } from '#client/client.ts';
 import { type Cluster, startCluster } from '#features/embed/index.ts';
-import { Gateway } from '../../gateway/gateway.ts';
+import { Gateway } from '#features/gateway/gateway.ts';
 import { startBrowser } from './browser.ts';
 
 const folder = join(import.meta.dirname, '../../docs/pictures');

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { TransactionWriter } from '#client/transaction-writer.ts';
 import { startBroker } from '#features/embed/index.ts';
-import { size } from '../../console/texts.ts';
+import { size } from '#features/gateway/console-ui/texts.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type Broker, startBroker } from '#features/embed/index.ts';
-import { Gateway } from '../../gateway/gateway.ts';
+import { Gateway } from '#features/gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { eventually, untilResponds } from '../support/nodes/until.ts';
 import { answerDialog, pictures, saveScreenshot, startBrowser } from './browser.ts';

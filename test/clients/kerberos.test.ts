@@ -15,7 +15,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { GssapiServer } from '#engine/security/sasl/gssapi.ts';
 import { shortNamer } from '#engine/security/sasl/kerberos-names.ts';
 import { clientSettings } from '#features/common/connect.ts';
-import { connectCaller } from '../../gateway/caller-connections.ts';
+import { connectCaller } from '#features/gateway/caller-connections.ts';
 import { damage } from '../fuzz/support/damage.ts';
 import { apacheKafkaClasspath, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../support/apache/apache-tools.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Broker, startBroker } from '#features/embed/index.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
+import type { Gateway } from '#features/gateway/gateway.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';

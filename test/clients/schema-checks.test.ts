@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import type { ProducerSettings } from '#client/producer.ts';
-import { Gateway } from '../../gateway/gateway.ts';
+import { Gateway } from '#features/gateway/gateway.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { until } from '../support/nodes/until.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { type Broker, startBroker } from '#features/embed/index.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
+import type { Gateway } from '#features/gateway/gateway.ts';
 import { startGatewayBeside } from '../support/nodes/gateway-beside.ts';
 import { MemoryLogger } from '../support/worlds/memory-logger.ts';
 import '../support/nodes/no-cloud-credentials.ts';

@@ -1,14 +1,14 @@
 /**
  * Schema pairs with the results from Apache Avro 1.12.1: its serialization of each schema (null if rejected), and
  * whether one can read the other's data. `java/AvroAnswers.java` printed the results, and
- * `test/unit/gateway/avro-schemas.ts` generated the pairs.
+ * `test/unit/features/gateway/avro-schemas.ts` generated the pairs.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseAvro } from '../../gateway/registry/avro/format.ts';
-import { InvalidSchema, type ParsedSchema } from '../../gateway/registry/schema-format.ts';
+import { parseAvro } from '#features/gateway/registry/avro/format.ts';
+import { InvalidSchema, type ParsedSchema } from '#features/gateway/registry/schema-format.ts';
 
 interface Pair {
   readonly reader: string;

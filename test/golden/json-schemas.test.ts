@@ -1,15 +1,15 @@
 /**
  * Random JSON Schemas with compatibility verdicts from Confluent Schema Registry 8.5. `json/verdicts.txt` has one
- * letter for each pair that `test/unit/gateway/json-schemas.ts` generates from the seed.
+ * letter for each pair that `test/unit/features/gateway/json-schemas.ts` generates from the seed.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseJsonSchema } from '../../gateway/registry/json/format.ts';
-import { InvalidSchema } from '../../gateway/registry/schema-format.ts';
+import { parseJsonSchema } from '#features/gateway/registry/json/format.ts';
+import { InvalidSchema } from '#features/gateway/registry/schema-format.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
-import { JsonSchemas } from '../unit/gateway/json-schemas.ts';
+import { JsonSchemas } from '../unit/features/gateway/json-schemas.ts';
 
 const verdicts = {
   c: 'compatible',

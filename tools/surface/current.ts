@@ -9,8 +9,8 @@ import { makeProgram } from '#cli/millrace/main.ts';
 import { exitStatus } from '#engine/coordinator/exit.ts';
 import { clientMetricsKeys, groupKeys, nodeKeys, topicKeys } from '#engine/metadata/config/definitions.ts';
 import { metricDefinitions } from '#engine/metrics/catalog.ts';
+import { Gateway } from '#features/gateway/gateway.ts';
 import manifest from '#package.json' with { type: 'json' };
-import { Gateway } from '../../gateway/gateway.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 interface Operation {

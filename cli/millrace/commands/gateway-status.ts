@@ -6,7 +6,7 @@ import type { Diagnostic } from '#features/common/diagnostic.ts';
 /** Throws KafkaError and NoResponse. */
 export async function schemaWarnings(client: Client): Promise<Diagnostic[]> {
   // Loaded only here, because other commands do not need the registry.
-  const { registryWarnings } = await import('../../../gateway/registry/warnings.ts');
+  const { registryWarnings } = await import('#features/gateway/registry/warnings.ts');
   return registryWarnings(client, '_schemas');
 }
 

@@ -17,7 +17,7 @@ import { tlsSettings } from '#engine/security/tls-settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { clientSettings } from '#features/common/connect.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
-import type { CertificateSource } from '../../../gateway/http/certificates.ts';
+import type { CertificateSource } from '#features/gateway/http/certificates.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
 
@@ -54,9 +54,9 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   const { server, bootstrapServer = server, commandConfig, listen, schemasTopic, allowedHosts = '' } = options;
   const properties = commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(commandConfig);
   // Loaded only here, because other commands do not need the gateway's packages.
-  const { Gateway } = await import('../../../gateway/gateway.ts');
-  const { accessSettings } = await import('../../../gateway/access-settings.ts');
-  const { backupSettings } = await import('../../../gateway/console/backups.ts');
+  const { Gateway } = await import('#features/gateway/gateway.ts');
+  const { accessSettings } = await import('#features/gateway/access-settings.ts');
+  const { backupSettings } = await import('#features/gateway/console/backups.ts');
   using signals = new CommandSignals();
   const stopped = new Promise<void>((resolve) => {
     signals.signal.addEventListener('abort', () => resolve(), { once: true });
@@ -120,7 +120,7 @@ function checkAnonymous(
 
 /** The gateway's server certificates. Keys without a listener prefix configure its broker connections instead. */
 async function certificatesIn(properties: ReadonlyMap<string, string>): Promise<CertificateSource> {
-  const { certificateSource } = await import('../../../gateway/http/certificates.ts');
+  const { certificateSource } = await import('#features/gateway/http/certificates.ts');
   try {
     return certificateSource(tlsSettings((key) => properties.get(`listener.name.${httpListener}.${key}`) ?? null));
   } catch (error) {

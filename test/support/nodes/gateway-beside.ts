@@ -1,4 +1,4 @@
-import { Gateway, type GatewayOptions } from '../../../gateway/gateway.ts';
+import { Gateway, type GatewayOptions } from '#features/gateway/gateway.ts';
 import type { MemoryLogger } from '../worlds/memory-logger.ts';
 
 /** A gateway on this thread, for a broker without authentication. It listens on a free port. */

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listenersForCallers } from '#engine/coordinator/gateway-thread.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { connectCaller } from '#features/gateway/caller-connections.ts';
 import { gatewayConnections } from '#workers/gateway-connections.ts';
-import { connectCaller } from '../../../../gateway/caller-connections.ts';
 import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
 
 /** The listeners are FIRST and SECOND, with these protocols. */

@@ -1,0 +1,93 @@
+import type { Client } from '#client/client.ts';
+import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
+import { type ScramMechanism, scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
+import { HttpError } from '../../common/http-error.ts';
+import { Reply, type Route, withBody } from '../http/route.ts';
+import { object, oneOf, type Shape } from '../http/shapes.ts';
+import { requiredText } from './query.ts';
+import type { ConsoleServices } from './services.ts';
+import { filledText } from './shapes.ts';
+
+const path = '/console/api/users';
+
+/** Validation errors never echo the value. */
+const secret: Shape<string> = {
+  schema: { type: 'string', minLength: 1 },
+  read: (value) => {
+    if (typeof value !== 'string' || value === '') throw new HttpError(422, 'password is required');
+    return value;
+  },
+};
+
+const newPassword = object({ name: filledText, password: secret });
+const newUser = object({
+  name: filledText,
+  password: secret,
+  mechanism: oneOf(...scramMechanisms.map(({ name }) => name)),
+});
+
+/**
+ * SCRAM users. Names are not path segments, because a user may be called `..`. Passwords never appear in responses,
+ * errors or logs.
+ */
+export function userRoutes({ client }: ConsoleServices): Route[] {
+  return [
+    {
+      method: 'GET',
+      path,
+      summary: 'Users that authenticate with SCRAM',
+      handle: async () => {
+        const users = await describeCredentials(await client(), undefined, { controller: true });
+        return users.map(({ name, credentials }) => {
+          return { name, mechanisms: credentials.map(({ mechanism }) => mechanism?.name ?? 'unknown') };
+        });
+      },
+    },
+    withBody(newUser, {
+      method: 'PUT',
+      path,
+      summary: 'Creates a user that authenticates with SCRAM',
+      handle: async (call) => {
+        const user = await call.body();
+        const connected = await client();
+        const [known] = await describeCredentials(connected, user.name, { controller: true });
+        if (known !== undefined) throw new HttpError(409, `There is already a user ${user.name}.`);
+        const mechanism = scramMechanism(user.mechanism)!;
+        await alterCredentials(connected, user.name, { set: [{ mechanism, password: user.password }] });
+        return new Reply(204, null);
+      },
+    }),
+    withBody(newPassword, {
+      method: 'PUT',
+      path: `${path}/password`,
+      summary: 'Changes the password of a user, for all its mechanisms',
+      handle: async (call) => {
+        const user = await call.body();
+        const connected = await client();
+        for (const mechanism of await mechanismsOf(connected, user.name))
+          await alterCredentials(connected, user.name, { set: [{ mechanism, password: user.password }] });
+        return new Reply(204, null);
+      },
+    }),
+    {
+      method: 'DELETE',
+      path,
+      summary: 'Deletes a user that authenticates with SCRAM',
+      query: { name: 'string' },
+      handle: async (call) => {
+        const name = requiredText(call, 'name');
+        const connected = await client();
+        for (const mechanism of await mechanismsOf(connected, name))
+          await alterCredentials(connected, name, { remove: [mechanism] });
+        return new Reply(204, null);
+      },
+    },
+  ];
+}
+
+/** Throws HttpError for an unknown user. */
+async function mechanismsOf(client: Client, name: string): Promise<ScramMechanism[]> {
+  const [known] = await describeCredentials(client, name, { controller: true });
+  if (known === undefined) throw new HttpError(404, `There is no user ${name}.`);
+  return known.credentials.flatMap(({ mechanism }) => mechanism ?? []);
+}

@@ -1,0 +1,93 @@
+import { createHash } from 'node:crypto';
+import { BroadcastChannel } from 'node:worker_threads';
+import { payloadLimits } from '#engine/base/payload-limits.ts';
+import type { SchemaName } from '#engine/base/schema-ids.ts';
+import { digestOf } from '../../common/schemas/guid.ts';
+import type { RegistryState } from '../../common/schemas/state.ts';
+import type { SchemaVersion } from '../../common/schemas/types.ts';
+import { type Dependency, InvalidSchema } from '../registry/schema-format.ts';
+import { dependenciesOf } from '../registry/schemas.ts';
+
+/** A request from a background thread, which gets the response on its own channel. */
+export interface SchemaRequest {
+  readonly replyTo: string;
+  readonly number: number;
+  readonly subject: string;
+  readonly schema: SchemaName;
+  /** The fingerprint of the thread's cached schema, or null. */
+  readonly fingerprint: string | null;
+}
+
+export type SchemaResponse =
+  | { readonly kind: 'schema'; readonly stored: StoredSchema }
+  /** The cached schema is still current. */
+  | { readonly kind: 'same' }
+  | { readonly kind: 'unknown' }
+  | { readonly kind: 'unusable'; readonly reason: string };
+
+export interface StoredSchema {
+  readonly content: SchemaVersion;
+  /** In dependency order. */
+  readonly dependencies: readonly Dependency[];
+  /** Changes whenever the schema or a dependency does. */
+  readonly fingerprint: string;
+  readonly textBytes: number;
+}
+
+export interface NumberedResponse {
+  readonly number: number;
+  readonly response: SchemaResponse;
+}
+
+/** Serves schemas to this process's background threads, which validate records against them. */
+export class SchemaResponses implements Disposable {
+  private readonly state: RegistryState;
+  private readonly channel: BroadcastChannel;
+
+  constructor(address: string, state: RegistryState) {
+    this.state = state;
+    this.channel = new BroadcastChannel(address);
+    this.channel.onmessage = ({ data }: { data: unknown }) => this.respond(data as SchemaRequest);
+  }
+
+  [Symbol.dispose](): void {
+    this.channel.close();
+  }
+
+  private respond(request: SchemaRequest): void {
+    const reply = new BroadcastChannel(request.replyTo);
+    reply.postMessage({ number: request.number, response: responseTo(this.state, request) } satisfies NumberedResponse);
+    reply.close();
+  }
+}
+
+function responseTo(
+  state: RegistryState,
+  { subject, schema, fingerprint }: Pick<SchemaRequest, 'subject' | 'schema' | 'fingerprint'>,
+): SchemaResponse {
+  const content = state
+    .versions(subject)
+    .findLast(
+      (each) => !each.deleted && (typeof schema === 'number' ? each.id === schema : digestOf(each).equals(schema)),
+    );
+  if (content === undefined) return { kind: 'unknown' };
+  try {
+    const stored = storedSchema(content, dependenciesOf(state, content, subject));
+    return stored.fingerprint === fingerprint ? { kind: 'same' } : { kind: 'schema', stored };
+  } catch (error) {
+    if (!(error instanceof InvalidSchema)) throw error;
+    return { kind: 'unusable', reason: error.message };
+  }
+}
+
+function storedSchema(content: SchemaVersion, dependencies: readonly Dependency[]): StoredSchema {
+  const hash = createHash('md5').update(digestOf(content));
+  let textBytes = Buffer.byteLength(content.schema);
+  for (const dependency of dependencies) {
+    textBytes += Buffer.byteLength(dependency.schema);
+    if (textBytes > payloadLimits.textBytes)
+      throw new InvalidSchema(`with its references it has more than ${payloadLimits.textBytes} bytes`);
+    hash.update(dependency.name).update(digestOf(dependency));
+  }
+  return { content, dependencies, fingerprint: hash.digest('hex'), textBytes };
+}

@@ -1,9 +1,9 @@
 /** Runs the load generator of `millrace bench` against brokers that the suite has started. */
-import { connectTarget } from '#cli/millrace/bench/cluster/target.ts';
-import { Generator } from '#cli/millrace/bench/load/generator.ts';
-import { defaultWorkload, type Workload } from '#cli/millrace/bench/load/workload.ts';
-import { type LoadOutcome, runRound } from '#cli/millrace/bench/scenarios/round.ts';
-import { threadsOf } from '#cli/millrace/bench/settings.ts';
+import { connectTarget } from './harness/cluster/target.ts';
+import { Generator } from './harness/load/generator.ts';
+import { defaultWorkload, type Workload } from './harness/load/workload.ts';
+import { type LoadOutcome, runRound } from './harness/scenarios/round.ts';
+import { threadsOf } from './harness/settings.ts';
 import type { Options } from './options.ts';
 
 export type RoundTimes = Pick<Options, 'seconds' | 'warmUpSeconds'> & Partial<Pick<Options, 'maxGb' | 'threads'>>;

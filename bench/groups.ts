@@ -1,7 +1,7 @@
 /** Group benchmarks: offset commits per second, and the time until a large group is stable. */
 
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { runOnEachBroker } from './brokers.ts';
+import { cpuSeconds } from './harness/cluster/process-stats.ts';
 import { stableAfterMs } from './load/classic-members.ts';
 import { balancedAfterMs } from './load/consumer-members.ts';
 import { commitFrames, waitForCoordinators } from './load/group-client.ts';

@@ -4,8 +4,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { runOnEachBroker } from './brokers.ts';
+import { cpuSeconds } from './harness/cluster/process-stats.ts';
 import { batchOf } from './load/batches.ts';
 import { outputOf } from './load/run-program.ts';
 import type { Topic } from './load/topic.ts';

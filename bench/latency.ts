@@ -1,7 +1,8 @@
 /** End-to-end latency at a fixed rate, with one producer and one consumer for each partition. */
-import { Histogram } from '#cli/millrace/bench/load/histogram.ts';
+
 import { runOnEachBroker } from './brokers.ts';
 import { generatorRound, type RoundTimes } from './generator.ts';
+import { Histogram } from './harness/load/histogram.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Measured } from './report.ts';

@@ -2,9 +2,9 @@
 
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readReport } from '#cli/millrace/bench/results/report.ts';
-import type { SideRound } from '#cli/millrace/bench/results/suite-lines.ts';
 import { benchBoth } from './against.ts';
+import { readReport } from './harness/results/report.ts';
+import type { SideRound } from './harness/results/suite-lines.ts';
 import { readCount, readOptions, takeOptions } from './options.ts';
 import { lineOf, record } from './report.ts';
 import { runMain } from './run-main.ts';

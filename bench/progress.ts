@@ -1,5 +1,5 @@
 /** The progress line of `millrace bench`, for steps that consist of rounds. */
-import { Monitor } from '#cli/millrace/bench/monitor.ts';
+import { Monitor } from './harness/monitor.ts';
 
 export class Progress extends Monitor {
   private name = '';

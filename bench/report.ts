@@ -2,11 +2,11 @@
 
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { describeMachine, fileSystemOf } from '#cli/millrace/bench/cluster/process-stats.ts';
-import { type Spread, spread } from '#cli/millrace/bench/results/figures.ts';
-import type { SideRound, SuiteLine } from '#cli/millrace/bench/results/suite-lines.ts';
 import manifest from '#package.json' with { type: 'json' };
 import { describeCommit } from '#test/support/nodes/commit.ts';
+import { describeMachine, fileSystemOf } from './harness/cluster/process-stats.ts';
+import { type Spread, spread } from './harness/results/figures.ts';
+import type { SideRound, SuiteLine } from './harness/results/suite-lines.ts';
 import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
 import type { TargetName } from './target.ts';

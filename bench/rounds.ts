@@ -1,5 +1,5 @@
 /** Runs a scenario, which is a function that measures one round, in the rounds of `millrace bench`. */
-import { hasSettled, measureAll, RoundSeries, warmUpAll } from '#cli/millrace/bench/scenarios/rounds.ts';
+import { hasSettled, measureAll, RoundSeries, warmUpAll } from './harness/scenarios/rounds.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Figures, Rounds, WarmUpResult } from './report.ts';

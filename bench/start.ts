@@ -3,8 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { startBroker } from './brokers.ts';
+import { residentMb } from './harness/cluster/process-stats.ts';
 import { produceFrames } from './load/frames.ts';
 import { runClient } from './load/run-client.ts';
 import { createTopic } from './load/topics.ts';

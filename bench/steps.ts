@@ -1,10 +1,10 @@
 /** Runs scenarios one after the other, and records and prints each result as it comes. */
 import { hostname } from 'node:os';
-import { monitorMachine } from '#cli/millrace/bench/cluster/host-noise.ts';
-import { currentWorkloadName, reportOfLines, type SuiteLine } from '#cli/millrace/bench/results/suite-lines.ts';
-import { reportLines } from '#cli/millrace/bench/results/tables.ts';
 import { holdMemory } from './ballast.ts';
 import { exitOnSignals } from './children.ts';
+import { monitorMachine } from './harness/cluster/host-noise.ts';
+import { currentWorkloadName, reportOfLines, type SuiteLine } from './harness/results/suite-lines.ts';
+import { reportLines } from './harness/results/tables.ts';
 import { requireRealDisk, withMemoryDisk } from './memory-disk.ts';
 import { type Options, readOptions, usage } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';

@@ -2,17 +2,11 @@
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { compared } from '#cli/millrace/bench/results/combine.ts';
-import { pageOf } from '#cli/millrace/bench/results/page.ts';
-import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
-import {
-  newestLines,
-  parseLines,
-  reportOfLines,
-  roundValues,
-  type SuiteLine,
-} from '#cli/millrace/bench/results/suite-lines.ts';
-import { reportLines, tablesOf } from '#cli/millrace/bench/results/tables.ts';
+import { compared } from './harness/results/combine.ts';
+import { pageOf } from './harness/results/page.ts';
+import type { BenchReport } from './harness/results/report.ts';
+import { newestLines, parseLines, reportOfLines, roundValues, type SuiteLine } from './harness/results/suite-lines.ts';
+import { reportLines, tablesOf } from './harness/results/tables.ts';
 
 const usage = `usage: npm run bench -- report [FILE …] [--out PAGE]   a page with the newest result of each workload (.cache/bench/report.html)
        npm run bench -- compare A B [options]          A and B are files, or the starts of commits or dates in results/

@@ -8,7 +8,7 @@ export const bundles = {
     stamp: 'dist/stamp',
   },
   commands: {
-    folders: ['bin', 'cli', 'client', 'engine', 'features', 'native-bindings'],
+    folders: ['bench/harness', 'bin', 'cli', 'client', 'engine', 'features', 'native-bindings'],
     stamp: 'dist/cli/stamp',
   },
 };

@@ -31,7 +31,7 @@ const entries = [
  */
 const sharingEntries = [
   'cli/commands.ts',
-  'cli/millrace/bench/load/thread.ts',
+  'bench/harness/load/thread.ts',
   'workers/gateway.ts',
   'workers/mirror.ts',
   'workers/remote.ts',

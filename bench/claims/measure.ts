@@ -1,12 +1,12 @@
 /** How each claim is measured. */
 
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
-import { claimsMatching } from '#cli/millrace/bench/scenarios/claims.ts';
 import { runOnEachBroker } from '../brokers.ts';
 import { onClusters } from '../cluster/command.ts';
 import { controllerFailover, leaderFailover } from '../cluster/failover.ts';
 import { portsOf, produceRound } from '../cluster/load.ts';
 import { generatorRound } from '../generator.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
+import { claimsMatching } from '../harness/scenarios/claims.ts';
 import { runLatency } from '../latency.ts';
 import type { Load } from '../load/load.ts';
 import { loadOf, parsePoint } from '../matrix/points.ts';

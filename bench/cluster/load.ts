@@ -1,8 +1,9 @@
 /** Measures a cluster's produce throughput, latency and memory, by default with three replicas and acks=all. */
-import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
-import { Histogram } from '#cli/millrace/bench/load/histogram.ts';
-import type { Workload } from '#cli/millrace/bench/load/workload.ts';
+
 import { generatorRound } from '../generator.ts';
+import { residentMb } from '../harness/cluster/process-stats.ts';
+import { Histogram } from '../harness/load/histogram.ts';
+import type { Workload } from '../harness/load/workload.ts';
 import { latencyRound } from '../latency.ts';
 import type { Options } from '../options.ts';
 import type { Figures } from '../report.ts';

@@ -3,11 +3,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '#client/client.ts';
 import { delayHeader } from '#engine/protocol/delay-headers.ts';
 import { TestCluster } from '#test/support/nodes/cluster.ts';
 import { until } from '#test/support/nodes/until.ts';
+import { percentile } from '../harness/results/figures.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';

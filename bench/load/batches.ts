@@ -1,9 +1,10 @@
 /** Record batches built before a run. */
-import { keyBytes, keyOf, textValue } from '#cli/millrace/bench/load/payloads.ts';
+
 import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { keyBytes, keyOf, textValue } from '../harness/load/payloads.ts';
 
 export interface BatchShape {
   readonly recordBytes: number;

@@ -3,8 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { compile } from '../compile.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import { type FrameSet, writeFrames } from './frames.ts';
 import { runProgram } from './run-program.ts';
 

@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { batchLayout } from '#engine/protocol/batch-layout.ts';
 import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
@@ -12,6 +11,7 @@ import { batchCrc, computeBatchCrc } from '#engine/protocol/records/batch-view.t
 import { checksum } from '#native/checksum.ts';
 import { TestConnection } from '#test/support/clients/test-connection.ts';
 import { compile } from '../compile.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import { type BatchShape, transactionalBatch } from './batches.ts';
 import { encodeFrame, encodeResponse } from './encoding.ts';
 import { firstDifference } from './frames.ts';

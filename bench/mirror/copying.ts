@@ -1,7 +1,7 @@
 /** Both sides copy topics of the same Apache Kafka broker, each into a Millrace node of its own. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { until } from '#test/support/nodes/until.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';

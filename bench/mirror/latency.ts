@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
+import { percentile } from '../harness/results/figures.ts';
 import type { Figures } from '../report.ts';
 
 const timeoutMs = 120_000;

@@ -1,8 +1,8 @@
 /** One node mirrors 100,000 partitions of another Millrace node. It runs once, on fresh nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds, residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { readMirrorStatus, sum } from '#features/mirror/admin/status.ts';
 import { until } from '#test/support/nodes/until.ts';
+import { cpuSeconds, residentMb } from '../harness/cluster/process-stats.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';

@@ -1,5 +1,5 @@
 /** Reads what the OpenMessaging benchmark logs and writes. */
-import { spread } from '#cli/millrace/bench/results/figures.ts';
+import { spread } from '../harness/results/figures.ts';
 import type { Figures } from '../report.ts';
 
 /**

@@ -5,10 +5,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { bootstrapServers } from '#features/common/local-cluster/layout.ts';
 import { endWithUs } from '../children.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import type { Options } from '../options.ts';
 import type { Figures, WarmUpResult } from '../report.ts';
 import { warmUpResultOf } from '../rounds.ts';

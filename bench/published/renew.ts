@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { readReport } from '#cli/millrace/bench/results/report.ts';
-import { reportHeader } from '#cli/millrace/bench/session.ts';
 import { clusterSteps } from '../cluster/command.ts';
+import { readReport } from '../harness/results/report.ts';
+import { reportHeader } from '../harness/session.ts';
 import { requireRealDisk } from '../memory-disk.ts';
 import { readOptions, usualWarmSeconds, wordsOf } from '../options.ts';
 import { runSteps } from '../steps.ts';

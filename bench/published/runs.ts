@@ -1,7 +1,7 @@
 /** The runs behind the published figures. Each is one command, and has one file in results/published. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BenchReport, readReport } from '#cli/millrace/bench/results/report.ts';
+import { type BenchReport, readReport } from '../harness/results/report.ts';
 
 export const publishedDirectory = join(import.meta.dirname, '../../results/published');
 

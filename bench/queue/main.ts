@@ -1,7 +1,7 @@
 /** `npm run bench:queue`: compares `millrace/queue` with BullMQ as the peer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
+import { percentile } from '../harness/results/figures.ts';
 import type { Figures } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
 import { runParts } from '../steps.ts';

@@ -1,8 +1,8 @@
 /** Compares produce performance on a node with an idle gateway and on a node without a gateway. */
 
-import { alternateOrder } from '#cli/millrace/bench/scenarios/rounds.ts';
 import { freePort } from '#test/support/nodes/free-port.ts';
 import { type Broker, startBroker, stopBrokers } from '../brokers.ts';
+import { alternateOrder } from '../harness/scenarios/rounds.ts';
 import type { Load } from '../load/load.ts';
 import { loadRounds } from '../load-rounds.ts';
 import type { Options } from '../options.ts';

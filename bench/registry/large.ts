@@ -2,13 +2,13 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { startBrowser } from '#test/clients/browser.ts';
 import { freePort } from '#test/support/nodes/free-port.ts';
 import { startBroker, stopBrokers } from '../brokers.ts';
 import { endWithUs } from '../children.ts';
+import { percentile } from '../harness/results/figures.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';

@@ -1,10 +1,10 @@
 /** Measures sequential schema lookups over a single connection. */
 
 import { Agent, request } from 'node:http';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
 import { freePort } from '#test/support/nodes/free-port.ts';
 import { until } from '#test/support/nodes/until.ts';
 import { startBroker, stopBrokers } from '../brokers.ts';
+import { percentile } from '../harness/results/figures.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';

@@ -1,9 +1,9 @@
 /** Produces and consumes with kcat over TLS, alternating between Millrace and Apache Kafka. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { kcatPath } from '#test/support/clients/kcat.ts';
 import { TestCertificates } from '#test/support/nodes/test-certificates.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import { outputOf } from '../load/run-program.ts';
 import { createTopic, deleteTopic } from '../load/topics.ts';
 import type { Options } from '../options.ts';

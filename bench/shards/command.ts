@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { monitorMachine } from '#cli/millrace/bench/cluster/host-noise.ts';
-import { reportLines } from '#cli/millrace/bench/results/tables.ts';
 import { pause } from '#features/common/pause.ts';
 import { kcatPath } from '#test/support/clients/kcat.ts';
 import { exitOnSignals } from '../children.ts';
+import { monitorMachine } from '../harness/cluster/host-noise.ts';
+import { reportLines } from '../harness/results/tables.ts';
 import { canStartOurs } from '../peer/ours.ts';
 import { Progress } from '../progress.ts';
 import { record } from '../report.ts';

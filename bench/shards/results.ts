@@ -1,9 +1,9 @@
 /** Builds a row's JSON lines: one per Millrace column, with Apache Kafka's rounds as the peer. */
 
-import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
-import { warmUpWarnings } from '#cli/millrace/bench/scenarios/rounds.ts';
-import { reportHeader } from '#cli/millrace/bench/session.ts';
 import { describeCommit } from '#test/support/nodes/commit.ts';
+import type { BenchReport } from '../harness/results/report.ts';
+import { warmUpWarnings } from '../harness/scenarios/rounds.ts';
+import { reportHeader } from '../harness/session.ts';
 import { lineOf, type Rounds } from '../report.ts';
 import { mergeRounds } from '../rounds.ts';
 import type { Column } from './columns.ts';

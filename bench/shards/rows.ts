@@ -1,8 +1,8 @@
 /** The rows of the table: one round of each load, and its figures. */
 
-import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { pause } from '#features/common/pause.ts';
 import { kcatPath } from '#test/support/clients/kcat.ts';
+import { residentMb } from '../harness/cluster/process-stats.ts';
 import { latencyRound } from '../latency.ts';
 import { type BatchShape, batchOf } from '../load/batches.ts';
 import { multiPartitionFrames } from '../load/frames.ts';

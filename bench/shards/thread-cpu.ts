@@ -1,6 +1,6 @@
 /** The CPU time of a process and of its threads, from /proc/PID/task. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { cpuSeconds, ticksPerSecond } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { cpuSeconds, ticksPerSecond } from '../harness/cluster/process-stats.ts';
 
 export interface CpuSample {
   /** Includes threads that have exited, but is only precise to a clock tick. */

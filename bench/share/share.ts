@@ -1,11 +1,11 @@
 /** Share group benchmarks: throughput, the time from acquisition to acknowledgement, and fairness. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds } from '#cli/millrace/bench/cluster/process-stats.ts';
-import { percentile } from '#cli/millrace/bench/results/figures.ts';
 import { type Client, connect } from '#client/client.ts';
 import { setShareGroupOffsets } from '#client/share-groups.ts';
 import { runOnEachBroker } from '../brokers.ts';
+import { cpuSeconds } from '../harness/cluster/process-stats.ts';
+import { percentile } from '../harness/results/figures.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';

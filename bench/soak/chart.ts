@@ -1,7 +1,7 @@
 /** Renders a soak test as SVG: a small chart per series, with ticks below it for the restarts. */
-import { formatNumber } from '#cli/millrace/bench/results/figures.ts';
-import { type Markup, markup } from '#cli/millrace/bench/results/markup.ts';
-import { colors, svgDocument } from '#cli/millrace/bench/results/picture.ts';
+import { formatNumber } from '../harness/results/figures.ts';
+import { type Markup, markup } from '../harness/results/markup.ts';
+import { colors, svgDocument } from '../harness/results/picture.ts';
 import { formatSeconds } from '../progress.ts';
 import type { Timeline } from './soak.ts';
 import { isLongEnough, type Series, seriesOf } from './stability.ts';

@@ -1,8 +1,8 @@
 /** The output of a soak test: a chart, the samples and a verdict. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { describeMachine } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { describeCommit } from '#test/support/nodes/commit.ts';
+import { describeMachine } from '../harness/cluster/process-stats.ts';
 import { soakChart } from './chart.ts';
 import type { Timeline } from './soak.ts';
 import { problemsOf, summaryOf, verdictOf } from './stability.ts';

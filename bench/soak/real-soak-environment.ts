@@ -2,10 +2,10 @@
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds, residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
 import { connect } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
+import { cpuSeconds, residentMb } from '../harness/cluster/process-stats.ts';
 import { RetriableFailure } from './soak-client.ts';
 import { type Link, lastingNode, type SoakEnvironment, soakProperties } from './soak-environment.ts';
 

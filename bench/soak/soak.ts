@@ -1,7 +1,7 @@
 /** The soak test scenario: tasks at a steady rate, periodic restarts, and samples of everything that could grow. */
 
-import { spread } from '#cli/millrace/bench/results/figures.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { spread } from '../harness/results/figures.ts';
 import { classicGroup, consumerGroup, shareGroup, streamsGroup } from './group-tasks.ts';
 import * as records from './record-tasks.ts';
 import { expectNoError, type PartitionLocation, RetriableFailure, SoakClient } from './soak-client.ts';

@@ -1,5 +1,5 @@
 /** Evaluates a soak test: whether each series stayed stable, and whether the tasks succeeded. */
-import { formatNumber, spread } from '#cli/millrace/bench/results/figures.ts';
+import { formatNumber, spread } from '../harness/results/figures.ts';
 import type { Timeline } from './soak.ts';
 import { keptBeats } from './soak-environment.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
 import { createZstdCompress } from 'node:zlib';
-import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { residentMb } from '#bench/harness/cluster/process-stats.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { residentMb } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { residentMb } from '#bench/harness/cluster/process-stats.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';

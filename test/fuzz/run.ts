@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { describeMachine } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { describeMachine } from '#bench/harness/cluster/process-stats.ts';
 import { describeCommit } from '../support/nodes/commit.ts';
 import { Coverage } from './support/coverage.ts';
 import { collectGarbage, heldBytes } from './support/memory.ts';

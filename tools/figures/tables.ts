@@ -1,10 +1,10 @@
 /** The published tables. The README has some of the results page's rows, with the verdicts of `millrace bench`. */
 
+import { formatNumber, lowerIsBetter, unitOf } from '#bench/harness/results/figures.ts';
+import type { BenchReport } from '#bench/harness/results/report.ts';
+import { summaryOf } from '#bench/harness/results/summary.ts';
+import { type FigureVerdict, judgeFigure, verdictText } from '#bench/harness/results/verdict.ts';
 import { originOf, publishedRuns } from '#bench/published/runs.ts';
-import { formatNumber, lowerIsBetter, unitOf } from '#cli/millrace/bench/results/figures.ts';
-import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
-import { summaryOf } from '#cli/millrace/bench/results/summary.ts';
-import { type FigureVerdict, judgeFigure, verdictText } from '#cli/millrace/bench/results/verdict.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { kafkaRows, type ResultRow } from './rows.ts';
 

@@ -1,27 +1,27 @@
 /** The actions of the `millrace bench` subcommands. Each throws CommandError. */
 
 import type { Command } from 'commander';
+import type { TargetFlags, TimingFlags, WorkloadFlags } from '#bench/harness/flags.ts';
+import { stressTest } from '#bench/harness/partitions/stress-test.ts';
+import { compared, concatenated, merged } from '#bench/harness/results/combine.ts';
+import { readReport } from '#bench/harness/results/report.ts';
+import { tablesOf } from '#bench/harness/results/tables.ts';
+import { verdictText } from '#bench/harness/results/verdict.ts';
+import { defaultBacklog, measureBacklog } from '#bench/harness/scenarios/backlog.ts';
+import { claimsMatching, measureClaims } from '#bench/harness/scenarios/claims.ts';
+import { type FleetFlags, fleetWorkload, measureFleet } from '#bench/harness/scenarios/fleet.ts';
+import { measureLatency } from '#bench/harness/scenarios/latency.ts';
+import { measureNeighbours, type NeighbourFlags } from '#bench/harness/scenarios/neighbours.ts';
+import { readWorkloadFile } from '#bench/harness/scenarios/openmessaging.ts';
+import { Runner, type Timing } from '#bench/harness/scenarios/runner.ts';
+import { Session } from '#bench/harness/session.ts';
+import { type NodeDefaults, sessionOptionsOf, workloadOf } from '#bench/harness/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { CommandSignals, HangUpSignal } from '../../kit/stop-signals.ts';
 import type { CommonOptions, Context } from '../context.ts';
-import type { TargetFlags, TimingFlags, WorkloadFlags } from './flags.ts';
 import { defaultTiming, fleetTiming, neighbourTiming } from './options.ts';
 import { baseFor, present } from './output.ts';
-import { stressTest } from './partitions/stress-test.ts';
-import { compared, concatenated, merged } from './results/combine.ts';
-import { readReport } from './results/report.ts';
-import { tablesOf } from './results/tables.ts';
-import { verdictText } from './results/verdict.ts';
-import { defaultBacklog, measureBacklog } from './scenarios/backlog.ts';
-import { claimsMatching, measureClaims } from './scenarios/claims.ts';
-import { type FleetFlags, fleetWorkload, measureFleet } from './scenarios/fleet.ts';
-import { measureLatency } from './scenarios/latency.ts';
-import { measureNeighbours, type NeighbourFlags } from './scenarios/neighbours.ts';
-import { readWorkloadFile } from './scenarios/openmessaging.ts';
-import { Runner, type Timing } from './scenarios/runner.ts';
-import { Session } from './session.ts';
-import { type NodeDefaults, sessionOptionsOf, workloadOf } from './settings.ts';
 
 type LoadFlags = TargetFlags & TimingFlags & WorkloadFlags;
 

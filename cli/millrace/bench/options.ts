@@ -1,11 +1,11 @@
 /** The options of `millrace bench`. This file is loaded by every `millrace` command, so it imports little. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { limits } from '#bench/harness/limits.ts';
+import { defaultWorkload } from '#bench/harness/load/workload.ts';
+import type { Slo } from '#bench/harness/scenarios/latency.ts';
 import { clusterLimits } from '#features/common/local-cluster/layout.ts';
 import { durationIn, size } from '#features/common/text/units.ts';
 import { collect, wholeNumber } from '../context.ts';
-import { limits } from './limits.ts';
-import { defaultWorkload } from './load/workload.ts';
-import type { Slo } from './scenarios/latency.ts';
 
 export const defaultTiming = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
 /** A round covers two offset commits of each group. */

@@ -2,13 +2,13 @@
 import { accessSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { renderCharts } from '#bench/harness/results/charts.ts';
+import { pageOf } from '#bench/harness/results/page.ts';
+import type { BenchReport } from '#bench/harness/results/report.ts';
+import { reportLines } from '#bench/harness/results/tables.ts';
+import type { Significance } from '#bench/harness/results/verdict.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { Context } from '../context.ts';
-import { renderCharts } from './results/charts.ts';
-import { pageOf } from './results/page.ts';
-import type { BenchReport } from './results/report.ts';
-import { reportLines } from './results/tables.ts';
-import type { Significance } from './results/verdict.ts';
 
 export interface ReportOutput {
   readonly format: 'table' | 'json';

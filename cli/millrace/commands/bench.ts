@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
+import { tenantNames } from '#bench/harness/flags.ts';
+import { limits } from '#bench/harness/limits.ts';
 import { durationIn, size } from '#features/common/text/units.ts';
-import { tenantNames } from '../bench/flags.ts';
-import { limits } from '../bench/limits.ts';
 import {
   decimal,
   fleetTiming,

@@ -1,4 +1,4 @@
-import { currentCommit } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { currentCommit } from '#bench/harness/cluster/process-stats.ts';
 
 /** Returns the fields that identify the commit in a results/ line. */
 export function describeCommit(cwd?: string): { readonly commit: string; readonly dirty: boolean } {

@@ -1,7 +1,7 @@
 /** Each long crash test run appends one JSON result line, as benchmarks do. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeMachine } from '#cli/millrace/bench/cluster/process-stats.ts';
+import { describeMachine } from '#bench/harness/cluster/process-stats.ts';
 import { describeCommit } from './commit.ts';
 
 const file = join(import.meta.dirname, '../../../results/recovery.jsonl');

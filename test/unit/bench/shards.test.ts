@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
+import { tablesOf } from '#bench/harness/results/tables.ts';
 import { encodeResponse } from '#bench/load/encoding.ts';
 import { multiPartitionFrames } from '#bench/load/frames.ts';
 import { readOptions } from '#bench/options.ts';
@@ -10,7 +11,6 @@ import { readShardsOptions } from '#bench/shards/options.ts';
 import { linesOf, reportOfRow } from '#bench/shards/results.ts';
 import { usageBetween } from '#bench/shards/thread-cpu.ts';
 import { planOf } from '#bench/suite.ts';
-import { tablesOf } from '#cli/millrace/bench/results/tables.ts';
 import { decodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
 import { decodeRequestHeader } from '#engine/protocol/generated/request-header.js';
 import { Reader } from '#engine/protocol/reader.ts';

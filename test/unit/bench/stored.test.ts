@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { pageOf } from '#bench/harness/results/page.ts';
+import { parseReport, readReport } from '#bench/harness/results/report.ts';
+import { reportOfLines, type SideName, type SuiteLine } from '#bench/harness/results/suite-lines.ts';
+import { tablesOf, warningsOf } from '#bench/harness/results/tables.ts';
 import { comparedLines, storedLines } from '#bench/stored.ts';
-import { pageOf } from '#cli/millrace/bench/results/page.ts';
-import { parseReport, readReport } from '#cli/millrace/bench/results/report.ts';
-import { reportOfLines, type SideName, type SuiteLine } from '#cli/millrace/bench/results/suite-lines.ts';
-import { tablesOf, warningsOf } from '#cli/millrace/bench/results/tables.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
 const machine = { cpu: 'A CPU', cores: 2, memoryMb: 16_000, system: 'linux', node: 'v26' };

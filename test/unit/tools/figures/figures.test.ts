@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BenchReport } from '#bench/harness/results/report.ts';
 import { publishedRuns } from '#bench/published/runs.ts';
-import type { BenchReport } from '#cli/millrace/bench/results/report.ts';
 import { freshFiles, withFigures } from '#tools/figures/main.ts';
 import { kafkaRows, mirrorRows, queueRows } from '#tools/figures/rows.ts';
 import { renderHeadlines, renderResults } from '#tools/figures/tables.ts';

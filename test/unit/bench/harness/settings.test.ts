@@ -4,13 +4,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { InvalidArgumentError } from 'commander';
+import { parseWorkload, readWorkloadFile } from '#bench/harness/scenarios/openmessaging.ts';
+import { workloadOf } from '#bench/harness/settings.ts';
 import { slo } from '#cli/millrace/bench/options.ts';
-import { parseWorkload, readWorkloadFile } from '#cli/millrace/bench/scenarios/openmessaging.ts';
-import { workloadOf } from '#cli/millrace/bench/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { durationIn, size } from '#features/common/text/units.ts';
-import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
-import fc from '../../../../support/samples/fast-check.ts';
+import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
+import fc from '../../../support/samples/fast-check.ts';
 
 const workloadText = `# A comment
 name: Two topics

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readTicks, ticksOfOthers } from '#cli/millrace/bench/cluster/host-noise.ts';
-import '../../../../support/nodes/no-cloud-credentials.ts';
+import { readTicks, ticksOfOthers } from '#bench/harness/cluster/host-noise.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 test('guest ticks in /proc/stat are already included in user time', () => {
   assert.deepEqual(readTicks('cpu  100 1 50 800 40 2 7 10 99 0\ncpu0 1 2 3\n'), { all: 1010, stolen: 10 });

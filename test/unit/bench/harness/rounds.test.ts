@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { measureAll, RoundSeries, warmUpAll } from '#cli/millrace/bench/scenarios/rounds.ts';
-import '../../../../support/nodes/no-cloud-credentials.ts';
+import { measureAll, RoundSeries, warmUpAll } from '#bench/harness/scenarios/rounds.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 /** Each round takes ten seconds, and its outcome is its level. */
 function series(minWarmUpSeconds: number, run: (round: number) => number, minWarmUpRounds = 0) {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderCharts } from '#cli/millrace/bench/results/charts.ts';
-import { compared, concatenated, merged } from '#cli/millrace/bench/results/combine.ts';
-import { pageOf } from '#cli/millrace/bench/results/page.ts';
-import { type BenchReport, type Measurement, parseReport } from '#cli/millrace/bench/results/report.ts';
-import { summaryOf } from '#cli/millrace/bench/results/summary.ts';
-import { reportLines, tablesOf } from '#cli/millrace/bench/results/tables.ts';
+import { renderCharts } from '#bench/harness/results/charts.ts';
+import { compared, concatenated, merged } from '#bench/harness/results/combine.ts';
+import { pageOf } from '#bench/harness/results/page.ts';
+import { type BenchReport, type Measurement, parseReport } from '#bench/harness/results/report.ts';
+import { summaryOf } from '#bench/harness/results/summary.ts';
+import { reportLines, tablesOf } from '#bench/harness/results/tables.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import fc from '../../../../support/samples/fast-check.ts';
-import '../../../../support/nodes/no-cloud-credentials.ts';
+import fc from '../../../support/samples/fast-check.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 /** Five rounds of a second each, in which every record took `latencyUs`. */
 function measurement(rate: number, latencyUs: number, startMs = 0): Measurement {

@@ -11,7 +11,7 @@ import type { LoadPartition } from './workload.ts';
 
 /** In the bundle, this module is part of a file in dist/cli. */
 const entry = new URL(
-  import.meta.url.endsWith('.ts') ? './thread.ts' : './millrace/bench/load/thread.js',
+  import.meta.url.endsWith('.ts') ? './thread.ts' : '../bench/harness/load/thread.js',
   import.meta.url,
 );
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatNumber, percentile, spread } from '#cli/millrace/bench/results/figures.ts';
+import { formatNumber, percentile, spread } from '#bench/harness/results/figures.ts';
 
 test('the median and quartiles are computed from the samples', () => {
   assert.deepEqual(spread([5, 1, 3]), { median: 3, low: 2, high: 4, rounds: 3 });

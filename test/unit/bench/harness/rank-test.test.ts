@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { minPValue, rankTest } from '#cli/millrace/bench/results/rank-test.ts';
-import fc from '../../../../support/samples/fast-check.ts';
+import { minPValue, rankTest } from '#bench/harness/results/rank-test.ts';
+import fc from '../../../support/samples/fast-check.ts';
 
 const assertClose = (a: number, b: number) => assert.ok(Math.abs(a - b) < 1e-9, `${a} is not ${b}`);
 

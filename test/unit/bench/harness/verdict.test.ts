@@ -1,11 +1,11 @@
 /** The verdicts, on seeded samples with known effects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Measurement } from '#cli/millrace/bench/results/report.ts';
-import { defaultSignificance, judge, judgeFigure } from '#cli/millrace/bench/results/verdict.ts';
-import { studentCdf } from '#cli/millrace/bench/results/welch-test.ts';
-import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
-import '../../../../support/nodes/no-cloud-credentials.ts';
+import type { Measurement } from '#bench/harness/results/report.ts';
+import { defaultSignificance, judge, judgeFigure } from '#bench/harness/results/verdict.ts';
+import { studentCdf } from '#bench/harness/results/welch-test.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 const trials = 2000;
 const latencies = (before: number[], after: number[]) => judge(before, after, true, defaultSignificance);

@@ -2,24 +2,24 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DiskBudget } from '#cli/millrace/bench/cluster/disk-budget.ts';
-import { assignThreads } from '#cli/millrace/bench/load/assignment.ts';
-import { headerFor, PrebuiltBatches } from '#cli/millrace/bench/load/batches.ts';
-import { LoadFetchSession } from '#cli/millrace/bench/load/fetch-session.ts';
-import { Histogram } from '#cli/millrace/bench/load/histogram.ts';
-import { Ledger } from '#cli/millrace/bench/load/ledger.ts';
-import { valueFor } from '#cli/millrace/bench/load/payloads.ts';
-import { Rotation } from '#cli/millrace/bench/load/rotation.ts';
-import { Schedule } from '#cli/millrace/bench/load/schedule.ts';
-import { liveCellCount, Tally } from '#cli/millrace/bench/load/tally.ts';
-import { defaultWorkload } from '#cli/millrace/bench/load/workload.ts';
-import { stepsTo } from '#cli/millrace/bench/partitions/stress-test.ts';
-import { highestPassing, highestPassingFrom } from '#cli/millrace/bench/scenarios/latency.ts';
+import { DiskBudget } from '#bench/harness/cluster/disk-budget.ts';
+import { assignThreads } from '#bench/harness/load/assignment.ts';
+import { headerFor, PrebuiltBatches } from '#bench/harness/load/batches.ts';
+import { LoadFetchSession } from '#bench/harness/load/fetch-session.ts';
+import { Histogram } from '#bench/harness/load/histogram.ts';
+import { Ledger } from '#bench/harness/load/ledger.ts';
+import { valueFor } from '#bench/harness/load/payloads.ts';
+import { Rotation } from '#bench/harness/load/rotation.ts';
+import { Schedule } from '#bench/harness/load/schedule.ts';
+import { liveCellCount, Tally } from '#bench/harness/load/tally.ts';
+import { defaultWorkload } from '#bench/harness/load/workload.ts';
+import { stepsTo } from '#bench/harness/partitions/stress-test.ts';
+import { highestPassing, highestPassingFrom } from '#bench/harness/scenarios/latency.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { checksum } from '#native/checksum.ts';
-import fc from '../../../../support/samples/fast-check.ts';
-import '../../../../support/nodes/no-cloud-credentials.ts';
+import fc from '../../../support/samples/fast-check.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 const integers = (min: number, max: number) => fc.integer({ min, max });
 

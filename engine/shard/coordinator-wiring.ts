@@ -9,7 +9,7 @@ import type { Forwarder } from './controller/forwarder.ts';
 import { createGroupMachines, type GroupMachines } from './groups/group-machines.ts';
 import type { Shard } from './shard.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
-import { ShardShareState } from './share-state/shard-share-state.ts';
+import { ShardShareState } from './share/state/shard-share-state.ts';
 import type { TopicMachinesOptions } from './topic-machines/topic-machines.ts';
 import { ShardTransactions } from './transactions/shard-transactions.ts';
 

@@ -12,7 +12,7 @@ import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
-import type { ShardShareState } from './share-state/shard-share-state.ts';
+import type { ShardShareState } from './share/state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
 
 /** The parts of a shard that follow the committed image. */

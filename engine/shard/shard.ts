@@ -57,7 +57,7 @@ import { shardServices } from './shard-services.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 import { countStats, type ShardStats } from './shard-stats.ts';
 import { ShardShares } from './share/shard-shares.ts';
-import type { ShardShareState } from './share-state/shard-share-state.ts';
+import type { ShardShareState } from './share/state/shard-share-state.ts';
 import type { ShardTransactions } from './transactions/shard-transactions.ts';
 
 /** One shard: its connections, its partitions and its end of the rings, driven by turns of the event loop. */

@@ -1,6 +1,6 @@
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
-import type { ShardShareState } from '../share-state/shard-share-state.ts';
+import type { ShardShareState } from '../share/state/shard-share-state.ts';
 import type { MonitoredGroup } from './consumer-lag.ts';
 
 export function* monitoredGroups(

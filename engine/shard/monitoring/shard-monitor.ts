@@ -22,7 +22,7 @@ import type { ShardTier } from '../remote/shard-tier.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
-import type { ShardShareState } from '../share-state/shard-share-state.ts';
+import type { ShardShareState } from '../share/state/shard-share-state.ts';
 import { ConsumerLagFinder } from './consumer-lag.ts';
 import { askOwnersOf, findUnread, type UnreadResponse } from './local-unread.ts';
 import { monitoredGroups } from './monitored-groups.ts';

@@ -17,7 +17,7 @@ import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
 import type { BarrierRequest } from '../handoff/handoff-messages.ts';
 import type { UnreadResponse } from '../monitoring/local-unread.ts';
 import type { ScrubRequest } from '../scrub/shard-scrubbing.ts';
-import type { ShareStateRequest } from '../share-state/local-coordinators.ts';
+import type { ShareStateRequest } from '../share/state/local-coordinators.ts';
 import type { MachineResponse } from '../topic-machines/machine-kind.ts';
 
 export type MonitoringRequest =

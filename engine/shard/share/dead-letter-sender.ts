@@ -6,10 +6,10 @@ import { errorName } from '../../protocol/errors.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { storedLastOffset } from '../../protocol/records/old-batches.ts';
 import type { Partition } from '../../replica/partition.ts';
-import { type DeadLetter, deadLetter, deadLetterBytes, recordsIn } from '../../share-partition/dead-letters.ts';
-import type { ShareSettings } from '../../share-partition/settings.ts';
-import type { DeadLetterRange, SharePartition } from '../../share-partition/share-partition.ts';
-import { recordState } from '../../share-partition/spans.ts';
+import { type DeadLetter, deadLetter, deadLetterBytes, recordsIn } from '../../share/partition/dead-letters.ts';
+import type { ShareSettings } from '../../share/partition/settings.ts';
+import type { DeadLetterRange, SharePartition } from '../../share/partition/share-partition.ts';
+import { recordState } from '../../share/partition/spans.ts';
 import type { DeadLetterWriter } from './dead-letter-writer.ts';
 import { readPage } from './read-page.ts';
 

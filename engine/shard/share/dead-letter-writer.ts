@@ -10,7 +10,7 @@ import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/produce-request.js';
 import { decode } from '../../protocol/generated/produce-response.js';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
-import { type DeadLetter, deadLetterBytes } from '../../share-partition/dead-letters.ts';
+import { type DeadLetter, deadLetterBytes } from '../../share/partition/dead-letters.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 import type { ShardConfig } from '../shard-config.ts';
 

@@ -13,7 +13,7 @@ import { writeInt32 } from '../../protocol/records/big-endian.ts';
 import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { AcquiredRange } from '../../protocol/share-calls.ts';
-import { firstReaching } from '../../share-partition/batches.ts';
+import { firstReaching } from '../../share/partition/batches.ts';
 
 export interface BatchCodecs {
   readonly checksum: Checksum;

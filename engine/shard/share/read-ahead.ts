@@ -15,7 +15,7 @@ import { isLegacyBatch, storedLastOffset } from '../../protocol/records/old-batc
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import type { AcquiredRange } from '../../protocol/share-calls.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import { BatchOffsets } from '../../share-partition/batches.ts';
+import { BatchOffsets } from '../../share/partition/batches.ts';
 import { type BatchCodecs, IndexedBatch } from './indexed-batch.ts';
 import type { Page } from './read-page.ts';
 

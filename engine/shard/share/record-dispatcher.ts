@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Partition } from '../../replica/partition.ts';
-import type { ShareSettings } from '../../share-partition/settings.ts';
-import type { SharePartition } from '../../share-partition/share-partition.ts';
+import type { ShareSettings } from '../../share/partition/settings.ts';
+import type { SharePartition } from '../../share/partition/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';
 import { ReadAhead, type ReadAheadPool } from './read-ahead.ts';
 import { type Page, readPage, waitsForTier } from './read-page.ts';

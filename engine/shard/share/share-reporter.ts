@@ -1,5 +1,5 @@
 import { type SharePartitionActivity, type ShareReport, shareCounters } from '../../metrics/share-activity.ts';
-import { recordState } from '../../share-partition/spans.ts';
+import { recordState } from '../../share/partition/spans.ts';
 import { longestGroupId } from '../monitoring/consumer-lag.ts';
 import type { SharePartitionLeader } from './share-partition-leader.ts';
 

@@ -3,7 +3,7 @@ import { trim } from '../../metadata/config/types.ts';
 import { durationSeconds } from '../../metadata/config/validators.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
-import type { ShareSettings } from '../../share-partition/settings.ts';
+import type { ShareSettings } from '../../share/partition/settings.ts';
 import type { ResourceConfigTable } from '../resource-configs.ts';
 import type { ShardConfig } from '../shard-config.ts';
 

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type ShareOutcome, succeeded } from '../../protocol/share-calls.ts';
 import { type ShareKey, type ShareStateClient, type StateRead, stateResult } from '../../protocol/share-state.ts';
-import type { SharePartition } from '../../share-partition/share-partition.ts';
+import type { SharePartition } from '../../share/partition/share-partition.ts';
 
 /**
  * The backoff before the next request to the share coordinator. The client has already retried for a long time by then.

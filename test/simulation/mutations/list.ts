@@ -442,7 +442,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a member that leaves releases the records of all members',
-    file: 'engine/share-partition/share-partition.ts',
+    file: 'engine/share/partition/share-partition.ts',
     from: 'if (isLockedBy(span, memberId)) this.release(span, nowMs);',
     to: 'if (span.state === recordState.acquired) this.release(span, nowMs);',
     seeds: 100,

@@ -9,7 +9,7 @@ import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-co
 import type { ReadShareGroupStateSummaryResponse } from '#engine/protocol/generated/read-share-group-state-summary-response.js';
 import type { ShareGroupDescribeResponse } from '#engine/protocol/generated/share-group-describe-response.js';
 import { shareStateTopic } from '#engine/protocol/share-state.ts';
-import { decodeStateRecord, encodeStateRecord } from '#engine/share-coordinator/records.ts';
+import { decodeStateRecord, encodeStateRecord } from '#engine/share/coordinator/records.ts';
 import { NodeClient } from '../clients/calls.ts';
 import { informed } from '../clients/quorum-calls.ts';
 import { readKeyed } from '../clients/read-partition.ts';

@@ -8,7 +8,7 @@ import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { utf8 } from '#engine/protocol/utf8-bytes.ts';
 import { DeadLetterWriter } from '#engine/shard/share/dead-letter-writer.ts';
-import { recordsIn } from '#engine/share-partition/dead-letters.ts';
+import { recordsIn } from '#engine/share/partition/dead-letters.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { until } from '../../../../support/nodes/until.ts';

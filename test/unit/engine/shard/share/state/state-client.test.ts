@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type StateResult, type StateStep, stateResult } from '#engine/protocol/share-state.ts';
-import { StateClient } from '#engine/shard/share-state/state-client.ts';
-import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
+import { StateClient } from '#engine/shard/share/state/state-client.ts';
+import { SteppedClock } from '../../../../../support/worlds/stepped-clock.ts';
 
 const here = 1;
 const keyOf = (partition: number, groupId = 'g') => ({ groupId, topicId: 'a', partition });

@@ -4,9 +4,9 @@ import {
   acknowledgeType,
   type ShareOutcome,
   succeeded,
-} from '../protocol/share-calls.ts';
-import type { ShareProgress } from '../protocol/share-progress.ts';
-import type { StateBatch } from '../protocol/share-state.ts';
+} from '../../protocol/share-calls.ts';
+import type { ShareProgress } from '../../protocol/share-progress.ts';
+import type { StateBatch } from '../../protocol/share-state.ts';
 import { checkAcknowledgements } from './acknowledgements.ts';
 import { type AcquireRequest, Acquisition } from './acquisition.ts';
 import type { BatchOffsets } from './batches.ts';

@@ -1,6 +1,6 @@
-import type { NodeId } from '../../base/brands.ts';
-import type { Clock } from '../../base/clock.ts';
-import { errorCode } from '../../protocol/errors.ts';
+import type { NodeId } from '../../../base/brands.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { errorCode } from '../../../protocol/errors.ts';
 import {
   type ShareKey,
   type ShareStateService,
@@ -9,8 +9,8 @@ import {
   type StateWrite,
   shareKeyText,
   stateResult,
-} from '../../protocol/share-state.ts';
-import { furthest } from '../../share-coordinator/steps.ts';
+} from '../../../protocol/share-state.ts';
+import { furthest } from '../../../share/coordinator/steps.ts';
 
 type Results = (results: readonly StateResult[]) => void;
 type Done = (result: StateResult) => void;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StateBatch } from '#engine/protocol/share-state.ts';
-import { combined, normalizeBatches } from '#engine/share-coordinator/batches.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { combined, normalizeBatches } from '#engine/share/coordinator/batches.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 /** A naive reference implementation that processes one record at a time. */
 function naiveCombine(batches: readonly StateBatch[], startOffset: number): StateBatch[] {

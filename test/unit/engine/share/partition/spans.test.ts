@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvariantError } from '#engine/base/assert.ts';
-import { recordState, Spans } from '#engine/share-partition/spans.ts';
+import { recordState, Spans } from '#engine/share/partition/spans.ts';
 
 const legal = {
   available: ['acquired', 'paused', 'archiving', 'archived'],

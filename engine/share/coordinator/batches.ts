@@ -1,4 +1,4 @@
-import type { StateBatch } from '../protocol/share-state.ts';
+import type { StateBatch } from '../../protocol/share-state.ts';
 
 /**
  * Where batches overlap, the higher delivery count wins, and then the higher state. Writes are therefore commutative

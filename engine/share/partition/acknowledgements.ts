@@ -1,5 +1,5 @@
-import { errorCode } from '../protocol/errors.ts';
-import { type Acknowledgement, acknowledgeType, type ShareOutcome } from '../protocol/share-calls.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { type Acknowledgement, acknowledgeType, type ShareOutcome } from '../../protocol/share-calls.ts';
 import { recordState, type Spans } from './spans.ts';
 
 /** Neighbouring records that are acknowledged in the same way. */

@@ -1,4 +1,4 @@
-import { assert } from '../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 
 /**
  * The states of an in-flight record. The first five are those of KIP-932 and KIP-1191; the others exist only in memory.

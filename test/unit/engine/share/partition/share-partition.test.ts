@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { errorName } from '#engine/protocol/errors.ts';
 import { type AcquiredRange, acknowledgeType, acquiredCount } from '#engine/protocol/share-calls.ts';
 import type { StateBatch } from '#engine/protocol/share-state.ts';
-import type { AcquireRequest } from '#engine/share-partition/acquisition.ts';
-import { BatchOffsets } from '#engine/share-partition/batches.ts';
-import type { ShareSettings } from '#engine/share-partition/settings.ts';
-import { SharePartition } from '#engine/share-partition/share-partition.ts';
-import { recordState } from '#engine/share-partition/spans.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import type { AcquireRequest } from '#engine/share/partition/acquisition.ts';
+import { BatchOffsets } from '#engine/share/partition/batches.ts';
+import type { ShareSettings } from '#engine/share/partition/settings.ts';
+import { SharePartition } from '#engine/share/partition/share-partition.ts';
+import { recordState } from '#engine/share/partition/spans.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 const { gap, accept, release, reject, renew } = acknowledgeType;
 const usual: ShareSettings = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StateRecord } from '#engine/share-coordinator/records.ts';
-import { assertValidTransition, stateAfter } from '#engine/share-coordinator/state.ts';
+import type { StateRecord } from '#engine/share/coordinator/records.ts';
+import { assertValidTransition, stateAfter } from '#engine/share/coordinator/state.ts';
 
 const key = { groupId: 'g', topicId: 'id', partition: 0 };
 const common = { snapshotEpoch: 0, leaderEpoch: 0, deliveryCompleteCount: 0, stateBatches: [] };

@@ -1,8 +1,8 @@
-import type { NodeId, ThreadIndex } from '../../base/brands.ts';
-import { countdown } from '../../base/countdown.ts';
-import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import { errorCode } from '../../protocol/errors.ts';
-import { partitionOfGroup } from '../../protocol/group-partition.ts';
+import type { NodeId, ThreadIndex } from '../../../base/brands.ts';
+import { countdown } from '../../../base/countdown.ts';
+import type { SharedMetadata } from '../../../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../../../protocol/errors.ts';
+import { partitionOfGroup } from '../../../protocol/group-partition.ts';
 import {
   type ShareKey,
   type StateResult,
@@ -10,9 +10,9 @@ import {
   shareKeyText,
   shareStateTopic,
   stateResult,
-} from '../../protocol/share-state.ts';
-import type { MachineResponse } from '../topic-machines/machine-kind.ts';
-import type { MachineRequest } from '../topic-machines/topic-machines.ts';
+} from '../../../protocol/share-state.ts';
+import type { MachineResponse } from '../../topic-machines/machine-kind.ts';
+import type { MachineRequest } from '../../topic-machines/topic-machines.ts';
 
 export interface ShareStateRequest extends MachineRequest<readonly StateStep[]> {
   readonly kind: 'shareState';

@@ -1,6 +1,6 @@
-import { errorCode } from '../protocol/errors.ts';
-import { type StateResult, type StateStep, type StateWrite, stateResult } from '../protocol/share-state.ts';
-import { isWritable } from '../protocol/utf8.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { type StateResult, type StateStep, type StateWrite, stateResult } from '../../protocol/share-state.ts';
+import { isWritable } from '../../protocol/utf8.ts';
 import { combined, normalizeBatches } from './batches.ts';
 import type { StateRecord } from './records.ts';
 import type { ShareState } from './state.ts';

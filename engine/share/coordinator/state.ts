@@ -1,5 +1,5 @@
-import { assert } from '../base/assert.ts';
-import type { ShareKey } from '../protocol/share-state.ts';
+import { assert } from '../../base/assert.ts';
+import type { ShareKey } from '../../protocol/share-state.ts';
 import { combined, normalizeBatches } from './batches.ts';
 import type { StateRecord, StateSnapshot } from './records.ts';
 

@@ -1,16 +1,16 @@
-import type { NodeId } from '../../base/brands.ts';
-import type { CallCodecs } from '../../broker/services.ts';
-import { errorCode } from '../../protocol/errors.ts';
-import * as deleteRequest from '../../protocol/generated/delete-share-group-state-request.js';
-import { decode as deleteResponse } from '../../protocol/generated/delete-share-group-state-response.js';
-import * as initializeRequest from '../../protocol/generated/initialize-share-group-state-request.js';
-import { decode as initializeResponse } from '../../protocol/generated/initialize-share-group-state-response.js';
-import * as readRequest from '../../protocol/generated/read-share-group-state-request.js';
-import { decode as readResponse } from '../../protocol/generated/read-share-group-state-response.js';
-import * as summaryRequest from '../../protocol/generated/read-share-group-state-summary-request.js';
-import { decode as summaryResponse } from '../../protocol/generated/read-share-group-state-summary-response.js';
-import * as writeRequest from '../../protocol/generated/write-share-group-state-request.js';
-import { decode as writeResponse } from '../../protocol/generated/write-share-group-state-response.js';
+import type { NodeId } from '../../../base/brands.ts';
+import type { CallCodecs } from '../../../broker/services.ts';
+import { errorCode } from '../../../protocol/errors.ts';
+import * as deleteRequest from '../../../protocol/generated/delete-share-group-state-request.js';
+import { decode as deleteResponse } from '../../../protocol/generated/delete-share-group-state-response.js';
+import * as initializeRequest from '../../../protocol/generated/initialize-share-group-state-request.js';
+import { decode as initializeResponse } from '../../../protocol/generated/initialize-share-group-state-response.js';
+import * as readRequest from '../../../protocol/generated/read-share-group-state-request.js';
+import { decode as readResponse } from '../../../protocol/generated/read-share-group-state-response.js';
+import * as summaryRequest from '../../../protocol/generated/read-share-group-state-summary-request.js';
+import { decode as summaryResponse } from '../../../protocol/generated/read-share-group-state-summary-response.js';
+import * as writeRequest from '../../../protocol/generated/write-share-group-state-request.js';
+import { decode as writeResponse } from '../../../protocol/generated/write-share-group-state-response.js';
 import {
   batchesFromWire,
   batchesToWire,
@@ -20,8 +20,8 @@ import {
   type StateStep,
   stateResult,
   type WireBatch,
-} from '../../protocol/share-state.ts';
-import type { BrokerCalls } from '../broker-calls.ts';
+} from '../../../protocol/share-state.ts';
+import type { BrokerCalls } from '../../broker-calls.ts';
 
 /** What the five requests, and their responses, have in common. */
 interface Topic<Partition> {

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import type { StateResult, StateStep } from '#engine/protocol/share-state.ts';
-import { ShareStateMachine } from '#engine/share-coordinator/machine.ts';
-import { decodeStateRecord, encodeStateRecord, type StateRecord } from '#engine/share-coordinator/records.ts';
-import { idOf } from '../../../support/clients/fake-group-topics.ts';
-import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import { ShareStateMachine } from '#engine/share/coordinator/machine.ts';
+import { decodeStateRecord, encodeStateRecord, type StateRecord } from '#engine/share/coordinator/records.ts';
+import { idOf } from '../../../../support/clients/fake-group-topics.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 
 const config = { updatesPerSnapshot: 3, writeTimeoutMs: 5000, pruneIntervalMs: 60_000, coldIntervalMs: 100_000 };
 const topicId = idOf('a');

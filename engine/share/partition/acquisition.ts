@@ -1,4 +1,4 @@
-import type { AcquiredRange } from '../protocol/share-calls.ts';
+import type { AcquiredRange } from '../../protocol/share-calls.ts';
 import type { BatchOffsets } from './batches.ts';
 import { type InFlightBatch, recordState, type Span, type Spans, sizeOf } from './spans.ts';
 

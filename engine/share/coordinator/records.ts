@@ -1,9 +1,9 @@
-import { decodeShareSnapshotKey, encodeShareSnapshotKey } from '../protocol/generated/share-snapshot-key.js';
-import { decodeShareSnapshotValue, encodeShareSnapshotValue } from '../protocol/generated/share-snapshot-value.js';
-import { decodeShareUpdateValue, encodeShareUpdateValue } from '../protocol/generated/share-update-value.js';
-import { Reader } from '../protocol/reader.ts';
-import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../protocol/record-frame.ts';
-import { requireWritableStrings } from '../protocol/require-writable-strings.ts';
+import { decodeShareSnapshotKey, encodeShareSnapshotKey } from '../../protocol/generated/share-snapshot-key.js';
+import { decodeShareSnapshotValue, encodeShareSnapshotValue } from '../../protocol/generated/share-snapshot-value.js';
+import { decodeShareUpdateValue, encodeShareUpdateValue } from '../../protocol/generated/share-update-value.js';
+import { Reader } from '../../protocol/reader.ts';
+import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../../protocol/record-frame.ts';
+import { requireWritableStrings } from '../../protocol/require-writable-strings.ts';
 import {
   batchesFromWire,
   batchesToWire,
@@ -11,8 +11,8 @@ import {
   type ShareKey,
   type StateBatch,
   type WireBatch,
-} from '../protocol/share-state.ts';
-import { Writer } from '../protocol/writer.ts';
+} from '../../protocol/share-state.ts';
+import { Writer } from '../../protocol/writer.ts';
 
 /** A change since the snapshot of the same epoch. */
 export interface StateUpdate {

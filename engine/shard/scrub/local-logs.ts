@@ -2,9 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/pause.ts';
 import type { PartitionItem } from '../../broker/partition-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
-import type { ShardResponse } from '../partitions/shard-requests.ts';
-import type { DescribeSegmentsRequest, RepairLogRequest } from './replica-scrubs.ts';
+import type { ReplicaScrubRequest, ReplicaScrubResponse } from './replica-scrubs.ts';
 
 /** Requests are retried, because the replica may be moving to another shard. */
 const maxAttempts = 3;
@@ -19,15 +17,18 @@ export function nameOf({ topic, partition }: LogName): string {
   return `${topic}-${partition}`;
 }
 
+/** Sends a request to a shard. Null: the shard has not responded, or no longer owns the replica. */
+export type AskShard = (shard: number, request: ReplicaScrubRequest) => Promise<unknown>;
+
 /** The logs of this broker by name, whichever shards own them. */
 export class LocalLogs {
   private readonly metadata: SharedMetadata;
-  private readonly requests: ShardRequests;
+  private readonly askShard: AskShard;
   private readonly clock: Clock;
 
-  constructor(metadata: SharedMetadata, requests: ShardRequests, clock: Clock) {
+  constructor(metadata: SharedMetadata, askShard: AskShard, clock: Clock) {
     this.metadata = metadata;
-    this.requests = requests;
+    this.askShard = askShard;
     this.clock = clock;
   }
 
@@ -56,10 +57,10 @@ export class LocalLogs {
   }
 
   /** Null: the log is gone or offline. */
-  async ask<Request extends DescribeSegmentsRequest | RepairLogRequest>(
+  async ask<Request extends ReplicaScrubRequest>(
     log: LogName,
     request: (item: PartitionItem) => Request,
-  ): Promise<ShardResponse<Request> | null> {
+  ): Promise<ReplicaScrubResponse<Request> | null> {
     const { placement, partitions } = this.metadata;
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       if (attempt > 0) await pause(this.clock, retryMs);
@@ -68,10 +69,8 @@ export class LocalLogs {
       const owner = placement.settledOwnerOf(placement.slotOfRow(row));
       if (owner < 0) continue;
       const message = request({ row, topicGeneration: partitions.topicGeneration(row) });
-      const response = await new Promise<ShardResponse<Request> | undefined>((resolve) =>
-        this.requests.ask(owner, message, resolve),
-      );
-      if (response !== undefined && response !== null) return response;
+      const response = await this.askShard(owner, message);
+      if (response !== null) return response as ReplicaScrubResponse<Request>;
     }
     return null;
   }

@@ -7,28 +7,19 @@ import type { Slices } from '../../base/slices.ts';
 import type { PartitionItem } from '../../broker/partition-requests.ts';
 import { LogError } from '../../log/log-error.ts';
 import type { OffsetSpan, ScrubbedSegment, VerifySegment } from '../../log/scrub/verification.ts';
-import { apiKey } from '../../protocol/generated/api-rows.js';
-import { encodeFetchRequest } from '../../protocol/generated/fetch-request.js';
-import { decodeFetchResponse } from '../../protocol/generated/fetch-response.js';
+import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
+import type { FetchResponse } from '../../protocol/generated/fetch-response.js';
+import type { Init } from '../../protocol/types.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { repairLog } from '../../replica/repair/repair-log.ts';
 import type { FetchedCopy } from '../../replica/repair/replica-copies.ts';
 import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { BrokerCalls } from '../broker-calls.ts';
 
 export const segmentsPerResponse = 64;
 const maxOutcomes = 200;
 const fetchBytes = 1024 * 1024;
-/** This version identifies topics by ID. */
-const fetchCodecs = {
-  apiKey: apiKey.Fetch,
-  lowestVersion: 13,
-  highestVersion: 13,
-  encode: encodeFetchRequest,
-  decode: decodeFetchResponse,
-};
 
 export interface DescribeSegmentsRequest extends PartitionItem {
   readonly kind: 'describeSegments';
@@ -43,11 +34,19 @@ export interface RepairLogRequest extends PartitionItem {
   readonly acceptedLoss: OffsetSpan | null;
 }
 
+export type ReplicaScrubRequest = DescribeSegmentsRequest | RepairLogRequest;
+export type ReplicaScrubResponse<Request> = Request extends RepairLogRequest
+  ? readonly RepairOutcome[]
+  : readonly ScrubbedSegment[];
+
+/** Sends a Fetch request to another broker. The response is null if the request fails, and is only valid in the callback. */
+type SendFetch = (node: number, request: Init<FetchRequest>, done: (response: FetchResponse | null) => void) => void;
+
 export interface ReplicaScrubsOptions {
   readonly replicas: ShardReplicas;
   readonly slices: Slices;
   readonly verify: VerifySegment;
-  readonly calls: BrokerCalls | undefined;
+  readonly sendFetch: SendFetch | undefined;
   repaired(row: number): void;
 }
 
@@ -124,13 +123,13 @@ export class ReplicaScrubs {
    * Apache Kafka.
    */
   private fetch({ identity, isOnline }: Partition, node: number, offset: number): Promise<FetchedCopy | null> {
-    const { calls } = this.options;
-    if (calls === undefined || !isOnline) return Promise.resolve(null);
+    const { sendFetch } = this.options;
+    if (sendFetch === undefined || !isOnline) return Promise.resolve(null);
     const partitions = [{ partition: identity.partition, fetchOffset: BigInt(offset), partitionMaxBytes: fetchBytes }];
     const topics = [{ topicId: identity.topicId, partitions }];
     const request = { replicaId: readerId.comparer, maxWaitMs: 500, minBytes: 1, maxBytes: fetchBytes, topics };
     return new Promise((resolve) =>
-      calls.call(node, fetchCodecs, request, (response) => {
+      sendFetch(node, request, (response) => {
         const data = response?.responses[0]?.partitions[0];
         if (data === undefined) return resolve(null);
         const highWatermark = Number(data.highWatermark);

@@ -1,6 +1,5 @@
 import type { Disk } from '../../base/disk.ts';
 import type { AlterScrubRequest, ScrubStatus } from '../../protocol/scrub-report.ts';
-import type { ShardConfig } from '../shard-config.ts';
 import type { LogName } from './local-logs.ts';
 import { RepairQueue } from './repair-queue.ts';
 import { readCheckpoint, type ScrubCheckpoint, writeCheckpoint } from './scrub-checkpoint.ts';
@@ -13,7 +12,7 @@ const maxReported = 100;
 const maxStored = 1000;
 
 export interface ScrubberOptions extends ScrubParts {
-  readonly config: ShardConfig;
+  readonly config: { number(name: string): number };
   readonly disks: readonly Disk[];
   fatal(error: unknown): void;
 }

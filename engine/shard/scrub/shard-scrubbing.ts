@@ -1,20 +1,31 @@
 import { loggerOf } from '../../base/logger.ts';
 import type { VerifySegment } from '../../log/scrub/verification.ts';
 import { verifyOnDisk } from '../../log/scrub/verify-segment.ts';
+import { apiKey } from '../../protocol/generated/api-rows.js';
+import { encodeFetchRequest } from '../../protocol/generated/fetch-request.js';
+import { decodeFetchResponse } from '../../protocol/generated/fetch-response.js';
 import type { AlterScrubRequest } from '../../protocol/scrub-report.ts';
 import { BrokerCalls } from '../broker-calls.ts';
 import type { CoordinatorParts } from '../coordinator-wiring.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
-import { LocalLogs, type LogName } from './local-logs.ts';
-import { type DescribeSegmentsRequest, type RepairLogRequest, ReplicaScrubs } from './replica-scrubs.ts';
+import { type AskShard, LocalLogs, type LogName } from './local-logs.ts';
+import { type ReplicaScrubRequest, ReplicaScrubs } from './replica-scrubs.ts';
 import { Scrubber } from './scrubber.ts';
 
 /** The first shard always runs. */
 export const scrubberShard = 0;
 
+/** This version of Fetch identifies topics by ID. */
+const fetchCodecs = {
+  apiKey: apiKey.Fetch,
+  lowestVersion: 13,
+  highestVersion: 13,
+  encode: encodeFetchRequest,
+  decode: decodeFetchResponse,
+};
+
 export type ScrubRequest =
-  | DescribeSegmentsRequest
-  | RepairLogRequest
+  | ReplicaScrubRequest
   | ({ readonly kind: 'scrub' } & AlterScrubRequest)
   | ({ readonly kind: 'suspectLog'; readonly offset: number } & LogName);
 
@@ -39,20 +50,23 @@ export class ShardScrubbing {
       environment.verifySegment ??
       ((request) => verifyOnDisk(disks.find(({ root }) => root === request.segment.root)!, checksum, request));
     const route = { authentication: shard.replication.authentication, listener: config.fixed.interBrokerListenerName };
-    this.calls =
+    const calls =
       connect &&
       new BrokerCalls({ ...route, nodeId: start.nodeId, purpose: 'repair', softwareVersion, clock, connect, cluster });
+    this.calls = calls;
     this.replicas = new ReplicaScrubs({
       replicas,
       slices,
       verify,
-      calls: this.calls,
+      sendFetch: calls && ((node, request, done) => calls.call(node, fetchCodecs, request, done)),
       repaired: (row) => shard.cleaner.repaired(row),
     });
     this.requests = requests;
     this.fatal = fatal;
     if (start.memory.mesh.self !== scrubberShard) return;
-    const logs = new LocalLogs(replicas.metadata, requests, clock);
+    const askShard: AskShard = (owner, request) =>
+      new Promise((resolve) => requests.ask(owner, request, (response) => resolve(response ?? null)));
+    const logs = new LocalLogs(replicas.metadata, askShard, clock);
     const logger = loggerOf(environment.logger, 'org.apache.kafka.storage.internals.log');
     this.scrubber = new Scrubber({ logs, verify, slices, clock, logger, metrics, config, disks, fatal });
   }

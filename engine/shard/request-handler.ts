@@ -1,8 +1,8 @@
 import { respondToCallRequest } from './partitions/partition-requests.ts';
 import type { ShardRequest } from './partitions/shard-requests.ts';
 import type { ProduceRouter } from './produce/produce-router.ts';
-import { isScrubRequest } from './scrub/shard-scrubbing.ts';
 import type { Shard } from './shard.ts';
+import { isScrubRequest } from './shard-scrubbing.ts';
 
 /** Routes each request to the part of the shard that handles it. The handler may return a function that cancels it. */
 export function requestHandler(shard: Shard, produceRouter: ProduceRouter, sharedMs: () => number) {

@@ -26,9 +26,9 @@ import type { DelayedFetches } from './fetch/delayed-fetches.ts';
 import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 import { viewLogDirectories } from './partitions/log-directory-views.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
-import { scrubberShard } from './scrub/shard-scrubbing.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
+import { scrubberShard } from './shard-scrubbing.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 
 /** The parts of a shard that serve its handlers. */

@@ -13,10 +13,10 @@ import type { ScrubStatus } from '../../protocol/scrub-report.ts';
 import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { StateResult } from '../../protocol/share-state.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
-import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
+import type { RepairOutcome } from '../../scrub/repair/segment-repair.ts';
 import type { BarrierRequest } from '../handoff/handoff-messages.ts';
 import type { UnreadResponse } from '../monitoring/local-unread.ts';
-import type { ScrubRequest } from '../scrub/shard-scrubbing.ts';
+import type { ScrubRequest } from '../shard-scrubbing.ts';
 import type { ShareStateRequest } from '../share/state/local-coordinators.ts';
 import type { MachineResponse } from '../topic-machines/machine-kind.ts';
 

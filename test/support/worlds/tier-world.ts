@@ -14,7 +14,7 @@ import type { ListedSegment } from '#engine/remote/partition-catalog.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import * as services from '#engine/remote/shard-services.ts';
 import { Tier } from '#engine/remote/tier.ts';
-import { emptyBatchFor } from '#engine/replica/repair/made-batches.ts';
+import { emptyBatchFor } from '#engine/scrub/repair/made-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';

@@ -1,21 +1,21 @@
 /** The part of scrubbing that runs on the shard that owns a replica. */
 
-import { countdown } from '../../base/countdown.ts';
-import { DiskError } from '../../base/disk.ts';
-import { readerId } from '../../base/fetch-reader.ts';
-import type { Slices } from '../../base/slices.ts';
-import type { PartitionItem } from '../../broker/partition-requests.ts';
-import { LogError } from '../../log/log-error.ts';
-import type { OffsetSpan, ScrubbedSegment, VerifySegment } from '../../log/scrub/verification.ts';
-import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
-import type { FetchResponse } from '../../protocol/generated/fetch-response.js';
-import type { Init } from '../../protocol/types.ts';
-import { visitLogs } from '../../replica/log-visits.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { repairLog } from '../../replica/repair/repair-log.ts';
-import type { FetchedCopy } from '../../replica/repair/replica-copies.ts';
-import type { RepairOutcome } from '../../replica/repair/segment-repair.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { countdown } from '../base/countdown.ts';
+import { DiskError } from '../base/disk.ts';
+import { readerId } from '../base/fetch-reader.ts';
+import type { Slices } from '../base/slices.ts';
+import type { PartitionItem } from '../broker/partition-requests.ts';
+import { LogError } from '../log/log-error.ts';
+import type { OffsetSpan, ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
+import type { FetchRequest } from '../protocol/generated/fetch-request.js';
+import type { FetchResponse } from '../protocol/generated/fetch-response.js';
+import type { Init } from '../protocol/types.ts';
+import { visitLogs } from '../replica/log-visits.ts';
+import type { Partition } from '../replica/partition.ts';
+import type { ShardReplicas } from '../replica/shard-replicas.ts';
+import { repairLog } from './repair/repair-log.ts';
+import type { FetchedCopy } from './repair/replica-copies.ts';
+import type { RepairOutcome } from './repair/segment-repair.ts';
 
 export const segmentsPerResponse = 64;
 const maxOutcomes = 200;

@@ -1,16 +1,16 @@
-import { loggerOf } from '../../base/logger.ts';
-import type { VerifySegment } from '../../log/scrub/verification.ts';
-import { verifyOnDisk } from '../../log/scrub/verify-segment.ts';
-import { apiKey } from '../../protocol/generated/api-rows.js';
-import { encodeFetchRequest } from '../../protocol/generated/fetch-request.js';
-import { decodeFetchResponse } from '../../protocol/generated/fetch-response.js';
-import type { AlterScrubRequest } from '../../protocol/scrub-report.ts';
-import { BrokerCalls } from '../broker-calls.ts';
-import type { CoordinatorParts } from '../coordinator-wiring.ts';
-import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
-import { type AskShard, LocalLogs, type LogName } from './local-logs.ts';
-import { type ReplicaScrubRequest, ReplicaScrubs } from './replica-scrubs.ts';
-import { Scrubber } from './scrubber.ts';
+import { loggerOf } from '../base/logger.ts';
+import type { VerifySegment } from '../log/scrub/verification.ts';
+import { verifyOnDisk } from '../log/scrub/verify-segment.ts';
+import { apiKey } from '../protocol/generated/api-rows.js';
+import { encodeFetchRequest } from '../protocol/generated/fetch-request.js';
+import { decodeFetchResponse } from '../protocol/generated/fetch-response.js';
+import type { AlterScrubRequest } from '../protocol/scrub-report.ts';
+import { type AskShard, LocalLogs, type LogName } from '../scrub/local-logs.ts';
+import { type ReplicaScrubRequest, ReplicaScrubs } from '../scrub/replica-scrubs.ts';
+import { Scrubber } from '../scrub/scrubber.ts';
+import { BrokerCalls } from './broker-calls.ts';
+import type { CoordinatorParts } from './coordinator-wiring.ts';
+import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 
 /** The first shard always runs. */
 export const scrubberShard = 0;

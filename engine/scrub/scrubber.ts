@@ -1,5 +1,5 @@
-import type { Disk } from '../../base/disk.ts';
-import type { AlterScrubRequest, ScrubStatus } from '../../protocol/scrub-report.ts';
+import type { Disk } from '../base/disk.ts';
+import type { AlterScrubRequest, ScrubStatus } from '../protocol/scrub-report.ts';
 import type { LogName } from './local-logs.ts';
 import { RepairQueue } from './repair-queue.ts';
 import { readCheckpoint, type ScrubCheckpoint, writeCheckpoint } from './scrub-checkpoint.ts';

@@ -4,7 +4,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '../../protocol/records/old-batches.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
-import type { Partition } from '../partition.ts';
+import type { Partition } from '../../replica/partition.ts';
 
 export interface FetchedCopy {
   readonly errorCode: number;

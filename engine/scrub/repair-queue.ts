@@ -1,9 +1,9 @@
-import type { Clock } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
-import { Semaphore } from '../../base/semaphore.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
-import type { Metrics } from '../../metrics/metrics.ts';
-import { type Corruption, isUnresolved } from '../../protocol/scrub-report.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import { Semaphore } from '../base/semaphore.ts';
+import type { OffsetSpan } from '../log/scrub/verification.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import { type Corruption, isUnresolved } from '../protocol/scrub-report.ts';
 import { type LocalLogs, type LogName, nameOf } from './local-logs.ts';
 
 const firstBackoffMs = 1000;

@@ -1,13 +1,13 @@
-import { type Disk, DiskError } from '../../base/disk.ts';
-import * as shape from '../../base/json-shapes.ts';
-import type { Logger } from '../../base/logger.ts';
-import { completed, promised } from '../../base/promised.ts';
-import { nullIfMissing } from '../../log/scrub/segment-window.ts';
-import { readJson } from '../../protocol/extension-codec.ts';
-import { ProtocolError } from '../../protocol/protocol-error.ts';
-import { Reader } from '../../protocol/reader.ts';
-import { type Corruption, corruptionShape } from '../../protocol/scrub-report.ts';
-import { utf8 } from '../../protocol/utf8-bytes.ts';
+import { type Disk, DiskError } from '../base/disk.ts';
+import * as shape from '../base/json-shapes.ts';
+import type { Logger } from '../base/logger.ts';
+import { completed, promised } from '../base/promised.ts';
+import { nullIfMissing } from '../log/scrub/segment-window.ts';
+import { readJson } from '../protocol/extension-codec.ts';
+import { ProtocolError } from '../protocol/protocol-error.ts';
+import { Reader } from '../protocol/reader.ts';
+import { type Corruption, corruptionShape } from '../protocol/scrub-report.ts';
+import { utf8 } from '../protocol/utf8-bytes.ts';
 import type { LogName } from './local-logs.ts';
 
 const fileName = 'scrub-checkpoint';

@@ -1,7 +1,7 @@
-import type { Clock } from '../../base/clock.ts';
-import { pause } from '../../base/pause.ts';
-import type { PartitionItem } from '../../broker/partition-requests.ts';
-import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import type { Clock } from '../base/clock.ts';
+import { pause } from '../base/pause.ts';
+import type { PartitionItem } from '../broker/partition-requests.ts';
+import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ReplicaScrubRequest, ReplicaScrubResponse } from './replica-scrubs.ts';
 
 /** Requests are retried, because the replica may be moving to another shard. */

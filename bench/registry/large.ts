@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type Client, connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { startBrowser } from '#test/clients/browser.ts';
+import { startBrowser } from '#test/support/clients/browser.ts';
 import { freePort } from '#test/support/nodes/free-port.ts';
 import { startBroker, stopBrokers } from '../brokers.ts';
 import { endWithUs } from '../children.ts';

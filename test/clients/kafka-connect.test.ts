@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
+import { StartedProgram } from '../packaging/shipped/started-program.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';
@@ -18,7 +19,6 @@ import { type Postgres, startPostgres } from '../support/nodes/postgres.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
-import { StartedProgram } from './shipped/started-program.ts';
 
 const [connectVersion, debeziumVersion] = ['4.3.1', '3.7.1'];
 const artifacts = [

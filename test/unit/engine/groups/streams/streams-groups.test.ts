@@ -1,5 +1,5 @@
 /**
- * Tests behaviour that depends on time, limits or restarts. test/clients compares responses and records with Apache
+ * Tests behaviour that depends on time, limits or restarts. test/engine/groups compares responses and records with Apache
  * Kafka.
  */
 import assert from 'node:assert/strict';

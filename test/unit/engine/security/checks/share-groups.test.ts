@@ -1,5 +1,5 @@
 /**
- * Cases that test/clients/permissions-differential.test.ts cannot cover, because its client has the broker's
+ * Cases that test/engine/security/permissions-differential.test.ts cannot cover, because its client has the broker's
  * permissions.
  */
 import assert from 'node:assert/strict';

@@ -1,0 +1,194 @@
+/**
+ * Passes one data directory back and forth between Apache Kafka and Millrace, after clean shutdowns and kill -9. Tools
+ * and clients must see the same state, and idempotent producer state must carry over.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, type TestContext, test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { startApacheKafka } from '../../support/apache/apache-broker.ts';
+import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
+import { NodeClient, newProducerId } from '../../support/clients/calls.ts';
+import { type Millrace, startMillrace } from '../../support/nodes/millrace.ts';
+import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { eventually } from '../../support/nodes/until.ts';
+import { testBatch } from '../../support/worlds/log-fixture.ts';
+import { dumpAll, type HandOverState, handOverState } from './hand-over-state.ts';
+
+const tools = new ApacheTools();
+after(() => tools.close());
+
+const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
+/** Frequent checkpoints let the log start offset survive a kill. */
+const quick = { 'log.flush.start.offset.checkpoint.interval.ms': '200' };
+const recordsPerBatch = 4;
+
+interface Served {
+  readonly port: number;
+  readonly bootstrap: string;
+}
+
+/** An idempotent producer that outlives every node. */
+class Producer {
+  #producerId = -1n;
+  #producerEpoch = -1;
+  #nextSequence = 0;
+  #lastBatch: Uint8Array = new Uint8Array(0);
+  #lastOffset = -1n;
+
+  async begin(port: number): Promise<void> {
+    ({ producerId: this.#producerId, producerEpoch: this.#producerEpoch } = await newProducerId(port));
+  }
+
+  #batch(baseSequence: number): Uint8Array {
+    const identity = { producerId: this.#producerId, producerEpoch: this.#producerEpoch, baseSequence };
+    return testBatch({ ...identity, count: recordsPerBatch, valueBytes: 40_000, timestampMs: Date.now() });
+  }
+
+  async send(client: NodeClient, batches: number): Promise<void> {
+    for (let count = 0; count < batches; count++) {
+      this.#lastBatch = this.#batch(this.#nextSequence);
+      const { errorCode: code, baseOffset } = await client.produce('idempotent', 0, this.#lastBatch);
+      assert.equal(code, 0);
+      this.#lastOffset = baseOffset;
+      this.#nextSequence += recordsPerBatch;
+    }
+  }
+
+  /** Checks that a retry of the last batch is deduplicated, and that a sequence gap is rejected. */
+  async sendAgain(client: NodeClient): Promise<void> {
+    const end = await client.offset('idempotent', 0, -1);
+    const again = await client.produce('idempotent', 0, this.#lastBatch);
+    assert.deepEqual([again.errorCode, again.baseOffset], [0, this.#lastOffset]);
+    const gap = await client.produce('idempotent', 0, this.#batch(this.#nextSequence + 1));
+    assert.equal(gap.errorCode, errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert.equal(await client.offset('idempotent', 0, -1), end);
+  }
+}
+
+class Scenario {
+  readonly producer = new Producer();
+  readonly #t: TestContext;
+  #client!: NodeClient;
+
+  constructor(t: TestContext) {
+    this.#t = t;
+  }
+
+  async meet({ port }: Served): Promise<NodeClient> {
+    this.#client = await NodeClient.connect(port, this.#t);
+    return this.#client;
+  }
+
+  state({ bootstrap }: Served): Promise<HandOverState> {
+    return handOverState(tools, bootstrap, this.#client);
+  }
+
+  /** The log start offset of the partition from which records are deleted. */
+  startOfPlain(): Promise<number> {
+    return this.#client.offset('plain', 1, -2);
+  }
+
+  async set(node: Served, entity: readonly string[], config: string): Promise<void> {
+    const args = ['--bootstrap-server', node.bootstrap, '--alter', ...entity, '--add-config', config];
+    await tools.output(tool.configs, args);
+  }
+
+  /** Sets up topics with and without configs, compressed and idempotent batches, deleted records and broker configs. */
+  async begin(node: Served): Promise<void> {
+    const client = await this.meet(node);
+    await client.createTopic('plain', 3, { configs: { 'retention.ms': '777000000' } });
+    await client.createTopic('idempotent', 1, { configs: { 'segment.bytes': '1048576' } });
+    await client.createTopic('compressed', 2);
+    await this.set(node, ['--entity-type', 'brokers', '--entity-default'], 'message.max.bytes=900000');
+    await this.set(node, ['--entity-type', 'brokers', '--entity-name', '1'], 'log.retention.ms=888000000');
+    await this.producer.begin(node.port);
+    await this.addMore(node, 'a');
+  }
+
+  /** Adds a little more of each kind of data. */
+  async addMore(node: Served, name: string): Promise<void> {
+    const client = this.#client;
+    for (let partition = 0; partition < 3; partition++) {
+      assert.equal((await client.produce('plain', partition, { count: 5, valueBytes: 100 })).errorCode, 0);
+    }
+    for (const codec of codecs) {
+      const args = ['--bootstrap-server', node.bootstrap, '--topic', 'compressed', '--compression-codec', codec];
+      const input = Array.from({ length: 50 }, (_, index) => `${name} ${codec} ${index}\n`).join('');
+      await tools.output(tool.consoleProducer, args, { input });
+    }
+    await this.producer.send(client, 12);
+    const end = await client.offset('plain', 1, -1);
+    assert.deepEqual(await client.deleteRecords('plain', 1, end - 2), { code: 0, low: end - 2 });
+    await client.createTopic(`topic-${name}`, 2);
+    await client.createTopic(`passing-${name}`, 2);
+    // Apache Kafka acknowledges a new topic shortly before its broker knows it.
+    const produced = async () => (await client.produce(`passing-${name}`, 0)).errorCode === 0 && 'there';
+    assert.equal(await eventually(produced, 'the new topic is there'), 'there');
+    assert.deepEqual(await client.deleteTopics([`passing-${name}`]), [0]);
+    await this.set(node, ['--entity-type', 'topics', '--entity-name', `topic-${name}`], 'max.message.bytes=12345');
+  }
+}
+
+test('a data directory moves back and forth between Apache Kafka and Millrace without losing anything', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const logDirectory = join(tempDirFor(t), 'data');
+  const scenario = new Scenario(t);
+  const apacheKafka = async (format: boolean) => {
+    const apache = await startApacheKafka({ logDirectory, format, properties: quick });
+    t.after(() => apache.kill());
+    return apache;
+  };
+  const check = async (node: Served, expected: HandOverState): Promise<void> => {
+    const client = await scenario.meet(node);
+    assert.deepEqual(await scenario.state(node), expected);
+    await scenario.producer.sendAgain(client);
+  };
+
+  /** As in Apache Kafka, a kill reverts the log start offset to its last checkpoint. */
+  const checkpointed = async (): Promise<void> => {
+    const line = `plain 1 ${await scenario.startOfPlain()}`;
+    const file = join(logDirectory, 'log-start-offset-checkpoint');
+    const isThere = async () => readFileSync(file, 'utf8').split('\n').includes(line) && 'told';
+    assert.equal(await eventually(isThere, `the checkpoint tells ${line}`), 'told');
+  };
+
+  const first = await apacheKafka(true);
+  await scenario.begin(first);
+  let state = await scenario.state(first);
+  await first.stop();
+
+  const node: Millrace = await startMillrace({ directory: logDirectory, properties: quick }, t);
+  assert.ok(!node.output().includes('formatted '));
+  await check(node, state);
+  await scenario.addMore(node, 'b');
+  state = await scenario.state(node);
+  await checkpointed();
+  await node.kill();
+  await node.restart();
+  await check(node, state);
+  await node.stop();
+  await dumpAll(tools, logDirectory);
+
+  const second = await apacheKafka(false);
+  await check(second, state);
+  await scenario.addMore(second, 'c');
+  state = await scenario.state(second);
+  await checkpointed();
+  await second.kill();
+
+  await node.restart();
+  await check(node, state);
+  await scenario.addMore(node, 'd');
+  state = await scenario.state(node);
+  // Finally, Apache Kafka recovers the directory of a killed Millrace node.
+  await checkpointed();
+  await node.kill();
+
+  const third = await apacheKafka(false);
+  await check(third, state);
+  await third.stop();
+  await dumpAll(tools, logDirectory);
+});

@@ -3,7 +3,7 @@
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { benchBoth } from './against.ts';
-import { readReport } from './harness/results/report.ts';
+import { readReport } from './harness/results/read-report.ts';
 import type { SideRound } from './harness/results/suite-lines.ts';
 import { readCount, readOptions, takeOptions } from './options.ts';
 import { lineOf, record } from './report.ts';

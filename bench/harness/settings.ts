@@ -10,7 +10,7 @@ import { fixedConfigs } from './cluster/topics.ts';
 import type { TargetFlags, TimingFlags, WorkloadFlags } from './flags.ts';
 import { limits } from './limits.ts';
 import { defaultWorkload, type Workload } from './load/workload.ts';
-import { readBytes, readText } from './results/report.ts';
+import { readBytes, readText } from './results/read-report.ts';
 import type { SessionOptions } from './session.ts';
 
 /** A broker remembers this many batches of an idempotent producer. */

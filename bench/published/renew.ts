@@ -5,7 +5,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { clusterSteps } from '../cluster/command.ts';
-import { readReport } from '../harness/results/report.ts';
+import { readReport } from '../harness/results/read-report.ts';
 import { reportHeader } from '../harness/session.ts';
 import { requireRealDisk } from '../memory-disk.ts';
 import { readOptions, usualWarmSeconds, wordsOf } from '../options.ts';

@@ -1,7 +1,8 @@
 /** The runs behind the published figures. Each is one command, and has one file in results/published. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BenchReport, readReport } from '../harness/results/report.ts';
+import { readReport } from '../harness/results/read-report.ts';
+import type { BenchReport } from '../harness/results/report.ts';
 
 export const publishedDirectory = join(import.meta.dirname, '../../results/published');
 

@@ -2,7 +2,7 @@
 
 import { describeCommit } from '#test/support/nodes/commit.ts';
 import type { BenchReport } from '../harness/results/report.ts';
-import { warmUpWarnings } from '../harness/scenarios/rounds.ts';
+import { warmUpWarnings } from '../harness/results/report.ts';
 import { reportHeader } from '../harness/session.ts';
 import { lineOf, type Rounds } from '../report.ts';
 import { mergeRounds } from '../rounds.ts';

@@ -10,7 +10,7 @@ import { LocalNodes } from '#bench/harness/cluster/local-nodes.ts';
 import { connectTarget } from '#bench/harness/cluster/target.ts';
 import { Generator } from '#bench/harness/load/generator.ts';
 import { defaultWorkload, groupOf } from '#bench/harness/load/workload.ts';
-import { parseReport, readReport } from '#bench/harness/results/report.ts';
+import { parseReport, readReport } from '#bench/harness/results/read-report.ts';
 import { summaryOf } from '#bench/harness/results/summary.ts';
 import { fleetWorkload } from '#bench/harness/scenarios/fleet.ts';
 import { runRound } from '#bench/harness/scenarios/round.ts';

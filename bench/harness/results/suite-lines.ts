@@ -2,8 +2,8 @@
 
 import * as json from '#engine/base/json-shapes.ts';
 import { machineText } from '../cluster/process-stats.ts';
-import { warmUpWarnings } from '../scenarios/rounds.ts';
 import type { BenchReport, Figures, Measurement } from './report.ts';
+import { warmUpWarnings } from './report.ts';
 
 const sides = ['ours', 'peer', 'sink'] as const;
 export type SideName = (typeof sides)[number];

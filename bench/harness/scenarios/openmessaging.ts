@@ -6,7 +6,7 @@ import * as json from '#engine/base/json-shapes.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { limits } from '../limits.ts';
 import type { Payload, Workload } from '../load/workload.ts';
-import { readBytes, readText } from '../results/report.ts';
+import { readBytes, readText } from '../results/read-report.ts';
 
 const maxFileBytes = 64 * 1024;
 

@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchTarget } from '../cluster/target.ts';
 import { chunksOf, fixedConfigs } from '../cluster/topics.ts';
-import { groupOf, type LoadPartition } from '../load/workload.ts';
-import type { RoundContext, RoundPlan } from './round.ts';
+import { groupOf, type LoadPartition, type Workload } from '../load/workload.ts';
 
 const maxTopicsPerRequest = 4;
 /** Apache Kafka's controller writes at most 10,000 records for one request. */
@@ -26,8 +25,8 @@ export class RoundTopics {
 
   /** Creates the topics unless they exist, once the disks have room for `bytes` more in each replica. */
   async prepare(
-    { signal, tell }: Omit<RoundContext, 'generator'>,
-    plan: Pick<RoundPlan, 'workload' | 'seconds'>,
+    { signal, tell }: { readonly signal: AbortSignal; tell(activity: string): void },
+    plan: { readonly workload: Workload & { readonly replicas: number }; readonly seconds: number },
     bytes: number,
   ): Promise<void> {
     const { topics, disk } = this.target;

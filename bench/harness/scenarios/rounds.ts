@@ -62,12 +62,6 @@ export function hasSettled(levels: readonly number[]): boolean {
   return last.length === requiredSteadyRounds && Math.max(...last) <= maxDisagreement * Math.min(...last);
 }
 
-export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
-  return warmUp?.isSteady === false
-    ? ['the warm-up ended before its rounds agreed within 10%. Try a longer warm-up.']
-    : [];
-}
-
 /** A side that has warmed up idles while the others continue. */
 export async function warmUpAll<Outcome>(sides: readonly RoundSeries<Outcome>[]): Promise<void> {
   for (let round = 0; sides.some(({ isWarm }) => !isWarm); round++) {

@@ -5,12 +5,13 @@ import { monitorMachine } from '../cluster/host-noise.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';
 import type { Measurement } from '../results/report.ts';
+import { warmUpWarnings } from '../results/report.ts';
 import { mergeLatencies, totalOf } from '../results/summary.ts';
 import type { Session } from '../session.ts';
 import { describeWorkload, isSustained, latencyOf, roundOf, type ScenarioKind, warningsOf } from './figures.ts';
 import { type LoadOutcome, type RoundContext, type RoundPlan, runRound } from './round.ts';
 import { RoundTopics } from './round-topics.ts';
-import { measureAll, RoundSeries, warmUpAll, warmUpWarnings } from './rounds.ts';
+import { measureAll, RoundSeries, warmUpAll } from './rounds.ts';
 
 /** The fraction of the minimum warm-up that applies if only the rate has changed since the previous workload. */
 const laterWarmUpShare = 0.2;

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { TargetFlags, TimingFlags, WorkloadFlags } from '#bench/harness/flags.ts';
 import { stressTest } from '#bench/harness/partitions/stress-test.ts';
 import { compared, concatenated, merged } from '#bench/harness/results/combine.ts';
-import { readReport } from '#bench/harness/results/report.ts';
+import { readReport } from '#bench/harness/results/read-report.ts';
 import { tablesOf } from '#bench/harness/results/tables.ts';
 import { verdictText } from '#bench/harness/results/verdict.ts';
 import { defaultBacklog, measureBacklog } from '#bench/harness/scenarios/backlog.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pageOf } from '#bench/harness/results/page.ts';
-import { parseReport, readReport } from '#bench/harness/results/report.ts';
+import { parseReport, readReport } from '#bench/harness/results/read-report.ts';
 import { reportOfLines, type SideName, type SuiteLine } from '#bench/harness/results/suite-lines.ts';
 import { tablesOf, warningsOf } from '#bench/harness/results/tables.ts';
 import { comparedLines, storedLines } from '#bench/stored.ts';

@@ -1,11 +1,14 @@
-import { importsOf, layerOf, readSource } from './source-files.ts';
+import { importsOf, readSource } from './source-files.ts';
 
+/** A layer is a folder or a single file. A file belongs to the innermost layer that contains it. */
 export interface LayerTable {
-  /** Folders that may not use Node's APIs, the wall clock or randomness. */
+  /** Layers that may not use Node's APIs, the wall clock or randomness. */
   readonly pure: readonly string[];
-  /** Folders that may not contain import cycles. */
+  /** Folders that may not contain import cycles between their files. */
   readonly acyclic: readonly string[];
-  /** Folder → folders and single files that it may import; `engine/*` stands for all of the engine. */
+  /** Folders whose files need no layer, because no layer may import them. */
+  readonly unlayered: readonly string[];
+  /** Each layer with the layers that it may import; `engine/*` stands for all other layers inside `engine`. */
   readonly mayImport: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -13,28 +16,46 @@ export function readLayerTable(): LayerTable {
   return JSON.parse(readSource('tools/layers.json')) as LayerTable;
 }
 
-/** One line for each import that the table does not allow. */
+export function layerOf(table: LayerTable, path: string): string | undefined {
+  for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
+    if (Object.hasOwn(table.mayImport, path.slice(0, end))) return path.slice(0, end);
+  }
+  return undefined;
+}
+
+/** One line for each source file without a layer, and for each import that the table does not allow. */
 export function layerViolations(table: LayerTable, paths: readonly string[], read = readSource): string[] {
   const violations: string[] = [];
-  for (const path of paths) {
-    const layer = layerOf(path);
-    const allowed = table.mayImport[layer];
-    if (allowed === undefined || !/\.(ts|js)$/.test(path)) continue;
-    const pure = table.pure.includes(layer);
+  for (const path of paths.filter((each) => /\.(tsx?|js)$/.test(each))) {
+    const layer = layerOf(table, path);
+    if (layer === undefined) {
+      if (!table.unlayered.some((folder) => path.startsWith(`${folder}/`))) violations.push(`${path} is in no layer`);
+      continue;
+    }
     for (const { specifier, target } of importsOf(path, read(path))) {
       if (target === undefined) {
-        if (pure) violations.push(`${path}: the pure folder ${layer} imports ${specifier}`);
+        if (table.pure.includes(layer)) violations.push(`${path}: the pure folder ${layer} imports ${specifier}`);
         continue;
       }
-      const targetLayer = layerOf(target);
-      if (targetLayer !== layer && !isAllowed(allowed, targetLayer) && !allowed.includes(target)) {
-        violations.push(`${path}: ${layer} may not import ${targetLayer} (${specifier})`);
+      // The bundles are made from the sources that the same launchers import.
+      if (target.startsWith('dist/')) continue;
+      const imported = layerOf(table, target) ?? target;
+      if (imported !== layer && !importableBy(table, layer).includes(imported)) {
+        violations.push(`${path}: ${layer} may not import ${imported} (${specifier})`);
       }
     }
   }
   return violations;
 }
 
-function isAllowed(allowed: readonly string[], layer: string): boolean {
-  return allowed.some((entry) => entry === layer || (entry.endsWith('/*') && layer.startsWith(entry.slice(0, -1))));
+/** The layers that `layer` may import. Throws if the table names a layer that it does not define. */
+export function importableBy(table: LayerTable, layer: string): string[] {
+  const others = Object.keys(table.mayImport).filter((each) => each !== layer);
+  return table.mayImport[layer].flatMap((entry) => {
+    const named = others.filter((each) =>
+      entry.endsWith('/*') ? each.startsWith(entry.slice(0, -1)) : each === entry,
+    );
+    if (named.length === 0) throw new Error(`${layer} may import ${entry}, which is not another layer`);
+    return named;
+  });
 }

@@ -20,13 +20,6 @@ export function readSource(path: string): string {
   return readFileSync(join(repositoryRoot, path), 'utf8');
 }
 
-/** The layer of a file: a subfolder of `engine`, `gateway` or `cli`, or else the first element of its path. */
-export function layerOf(path: string): string {
-  const [first = path, second, ...rest] = path.split('/');
-  const hasParts = ['engine', 'gateway', 'cli', 'faults', 'mirror', 'test'].includes(first) && rest.length > 0;
-  return hasParts ? `${first}/${second}` : first;
-}
-
 export interface Import {
   readonly specifier: string;
   /** The path relative to the root, if the import refers to a file in this repository. */
@@ -37,7 +30,7 @@ const importPattern =
   /(?:^|\n)\s*(?:import|export)\s[^'"`;]*?from\s*['"]([^'"]+)['"]|(?:^|\n)\s*import\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|new URL\(\s*['"](\.[^'"]+\.ts)['"]/g;
 
 /** The subpath imports of package.json, each with its top-level folder, such as `#engine/` and `engine/`. */
-export const aliases: ReadonlyMap<string, string> = new Map(
+const aliases: ReadonlyMap<string, string> = new Map(
   Object.entries(manifest.imports)
     .filter(([alias]) => alias.endsWith('/*'))
     .map(([alias, folder]) => [alias.slice(0, -1), folder.slice('./'.length, -1)]),
@@ -58,4 +51,17 @@ function resolveInternal(path: string, specifier: string): string | undefined {
     if (specifier.startsWith(alias)) return folder + specifier.slice(alias.length);
   }
   return undefined;
+}
+
+/**
+ * One line for each import that is not in the house style: relative within a top-level folder, and a subpath import
+ * such as `#engine/` between two.
+ */
+export function importStyleViolations(path: string, source: string): string[] {
+  const folderOf = (file: string): string => file.split('/')[0];
+  const importsOnly = source.replaceAll('new URL(', '');
+  return importsOf(path, importsOnly).flatMap(({ specifier, target }) => {
+    if (target === undefined || specifier.startsWith('.') === (folderOf(target) === folderOf(path))) return [];
+    return `${path}: ${specifier} should be ${specifier.startsWith('.') ? 'a subpath import' : 'relative'}`;
+  });
 }

@@ -1,11 +1,11 @@
 /** The command line of `kafka-storage.sh`. */
 
-import type { FormatOptions } from '#features/common/storage/format-plan.ts';
+import type { FormatFlags } from '#features/common/storage/format-plan.ts';
 import { type Argument, type Program, parseProgram } from './argument-parser.ts';
 
 export type CommandName = 'info' | 'format' | 'version-mapping' | 'feature-dependencies' | 'random-uuid';
 
-export interface StorageArguments extends FormatOptions {
+export interface StorageArguments extends FormatFlags {
   readonly command: CommandName;
   readonly config: string;
   readonly ignoreFormatted: boolean;

@@ -1,5 +1,5 @@
-import { readLayerTable } from '../layers.ts';
-import { layerOf, listFiles, readSource } from '../source-files.ts';
+import { layerOf, readLayerTable } from '../layers.ts';
+import { listFiles, readSource } from '../source-files.ts';
 import { tidy, type Violation } from './rules.ts';
 
 /** Lists the sources that the rules apply to, which excludes generated files. */
@@ -12,8 +12,8 @@ export function tidyFiles(): string[] {
 /** Returns the tree's rule violations, except those on the list of exceptions, which may only shrink. */
 export function tidyTree(): Violation[] {
   const exceptions = JSON.parse(readSource('tools/tidy/exceptions.json')) as string[];
-  const pure = new Set(readLayerTable().pure);
+  const table = readLayerTable();
   return tidyFiles()
-    .flatMap((path) => tidy(path, readSource(path), pure.has(layerOf(path))))
+    .flatMap((path) => tidy(path, readSource(path), table.pure.includes(layerOf(table, path) ?? '')))
     .filter((complaint) => !exceptions.includes(complaint.path));
 }

@@ -1,7 +1,8 @@
 import { listFiles, readSource } from '../source-files.ts';
 
 /** These folders are usually read together, so type names should be unique across them. */
-const checkedPaths = /^(?:bin|cli|client|embed|engine|faults|mirror|native-bindings|operations|workers)\/.*\.ts$/;
+const checkedPaths =
+  /^(?:bench\/harness|bin|cli|client|engine|features(?!\/gateway|\/common\/schemas)|native-bindings|workers)\/.*\.ts$/;
 const exported = /^export (?:declare )?(?:abstract )?(?:class|interface|type) (\w+)/gm;
 
 export const reasonsFile = 'tools/tidy/shared-names.json';

@@ -32,7 +32,7 @@ export const bans: readonly Ban[] = [
     pattern: /^\s+(?:(?:static|readonly|async|get|set) )*#\w/,
     instead: 'private x',
     scope: 'all',
-    paths: /^(?:bench|bin|cli|client|embed|faults|mirror|native-bindings|operations|tools|workers)\//,
+    paths: /^(?:bench|bin|cli|client|features(?!\/gateway|\/common\/schemas)|native-bindings|tools|workers)\//,
   },
 ];
 

@@ -1,8 +1,8 @@
 import { readBrokerConfig } from '../properties-file.ts';
 import { format, type RunAs } from './format.ts';
-import { type FormatOptions, planFormat } from './format-plan.ts';
+import { type FormatFlags, planFormat } from './format-plan.ts';
 
-const defaults: Omit<FormatOptions, 'clusterId'> = {
+const defaults: Omit<FormatFlags, 'clusterId'> = {
   scram: [],
   release: undefined,
   features: [],
@@ -15,7 +15,7 @@ const defaults: Omit<FormatOptions, 'clusterId'> = {
 export async function formatNode(
   file: string,
   clusterId: string,
-  options: Partial<FormatOptions>,
+  options: Partial<FormatFlags>,
   runAs?: RunAs,
 ): Promise<void> {
   const config = readBrokerConfig(file);

@@ -7,7 +7,7 @@ import { type InitialUser, parseInitialUser } from './first-users.ts';
 import { parseInitialControllers } from './initial-controllers.ts';
 
 /** The flags of `kafka-storage.sh format`, as they were typed. */
-export interface FormatOptions {
+export interface FormatFlags {
   readonly clusterId: string;
   readonly scram: readonly string[];
   readonly release: string | undefined;
@@ -28,7 +28,7 @@ export interface FormatPlan {
 const scramSince = 11;
 
 /** Throws CommandError. */
-export function planFormat(config: BrokerConfig, options: FormatOptions): FormatPlan {
+export function planFormat(config: BrokerConfig, options: FormatFlags): FormatPlan {
   const users = options.scram.map(parseInitialUser);
   const features = options.features.map(parseFeatureLevel);
   const quorum = planQuorum(config, options);
@@ -41,7 +41,7 @@ export function planFormat(config: BrokerConfig, options: FormatOptions): Format
   return { clusterId: options.clusterId, quorum, levels, users };
 }
 
-function planQuorum(config: BrokerConfig, options: FormatOptions): QuorumFormat {
+function planQuorum(config: BrokerConfig, options: FormatFlags): QuorumFormat {
   const listener = config.controllerListenerNames[0];
   const voters =
     options.initialControllers === undefined ? null : parseInitialControllers(options.initialControllers, listener);

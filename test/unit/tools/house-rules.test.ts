@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { importCycles } from '#tools/import-cycles.ts';
+import { importCycles, layerCycles } from '#tools/import-cycles.ts';
 import { layerViolations, readLayerTable } from '#tools/layers.ts';
-import { listFiles } from '#tools/source-files.ts';
+import { importStyleViolations, listFiles, readSource } from '#tools/source-files.ts';
 import { tidyTree } from '#tools/tidy/main.ts';
 import { sharedNames, sharedNamesInTree } from '#tools/tidy/names.ts';
 import { tidy } from '#tools/tidy/rules.ts';
@@ -22,6 +22,40 @@ test('the layer check sees an import that points the wrong way', () => {
     'engine/log/x.ts: engine/log may not import engine/controller (../controller/y.ts)',
     'engine/log/x.ts: the pure folder engine/log imports node:fs',
     'engine/io/x.ts: engine/io may not import workers (../../workers/shard.ts)',
+  ]);
+});
+
+test('a file belongs to the innermost layer, and a source file in no layer is reported', () => {
+  const sources: Record<string, string> = {
+    'features/mirror/fetch/x.ts': "import { a } from '../mirrors.ts';\n",
+    'features/mirror/x.ts': "import { a } from './fetch/x.ts';\nimport { b } from '#cli/kit/command.ts';\n",
+    'features/new/x.ts': '',
+  };
+  const violations = layerViolations(readLayerTable(), Object.keys(sources), (path) => sources[path]!);
+  assert.deepEqual(violations, [
+    'features/mirror/fetch/x.ts: features/mirror/fetch may not import features/mirror (../mirrors.ts)',
+    'features/mirror/x.ts: features/mirror may not import cli/kit (#cli/kit/command.ts)',
+    'features/new/x.ts is in no layer',
+  ]);
+});
+
+test('the table of layers allows no cycle', () => {
+  const table = readLayerTable();
+  assert.deepEqual(layerCycles(table), []);
+  assert.deepEqual(layerCycles({ ...table, mayImport: { a: ['b/*'], 'b/c': ['a'] } }), ['a imports b/c imports a']);
+  assert.throws(() => layerCycles({ ...table, mayImport: { a: ['gone'] } }), /gone, which is not another layer/);
+});
+
+test('imports are relative within a top-level folder, and subpath imports between two', () => {
+  const paths = listFiles().filter((path) => /\.tsx?$/.test(path));
+  assert.deepEqual(
+    paths.flatMap((path) => importStyleViolations(path, readSource(path))),
+    [],
+  );
+  const source = "import '../client/a.ts';\nimport '#cli/b.ts';\nimport './c.ts';\nimport '#client/d.ts';\n";
+  assert.deepEqual(importStyleViolations('cli/x.ts', source), [
+    'cli/x.ts: ../client/a.ts should be a subpath import',
+    'cli/x.ts: #cli/b.ts should be relative',
   ]);
 });
 

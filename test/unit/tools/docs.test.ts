@@ -82,11 +82,14 @@ test('the decisions and the internals each have a complete index', () => {
 
 test('the map in docs/ARCHITECTURE.md names every folder of sources', () => {
   const map = readSource('docs/ARCHITECTURE.md').split('## Map of folders')[1].split('\n## ')[0];
-  const parts = readdirSync(join(repositoryRoot, 'engine'), { withFileTypes: true });
-  const rooms = parts.filter((entry) => entry.isDirectory()).map(({ name }) => `engine/${name}`);
-  const others = folders.filter((name) => name !== 'engine' && name !== 'results');
+  const subfolders = ['engine', 'features'].flatMap((folder) =>
+    readdirSync(join(repositoryRoot, folder), { withFileTypes: true })
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `${folder}/${name}`),
+  );
+  const others = folders.filter((name) => name !== 'engine');
   assert.deepEqual(
-    [...rooms, ...others].filter((folder) => !map.includes(`\`${folder}\``)),
+    [...subfolders, ...others].filter((folder) => !map.includes(`\`${folder}\``)),
     [],
   );
 });

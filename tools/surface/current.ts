@@ -27,6 +27,8 @@ export async function currentSurface(): Promise<string[]> {
     ...(await routeLines()),
     ...Object.entries(keys).flatMap(([scope, each]) => [...each.keys()].map((key) => `config ${scope} ${key}`)),
     ...metricDefinitions.map(({ name, type }) => `metric ${name} ${type}`),
+    // A new label changes the identity of every series, so the labels of a metric form one line.
+    ...metricDefinitions.map(({ name, labels }) => `labels ${name} {${labels.toSorted()}}`),
   ];
   return [...new Set(lines)].sort();
 }

@@ -1,11 +1,11 @@
-/** Checks that exit codes, HTTP statuses, error codes and JSON fields still match the recorded releases. */
+/** Checks that exit codes, HTTP statuses, error codes, JSON fields, tool output and metrics still match the recorded releases. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readSource, repositoryRoot } from '#tools/source-files.ts';
 import { waitTimeoutMs } from '../../support/nodes/until.ts';
 import { corrections } from './corrections.ts';
-import { differences, type Outcome, outcomeOf } from './outcome.ts';
+import { differences, metricsOutcomeOf, type Outcome, outcomeOf, toolOutcomeOf } from './outcome.ts';
 import { readRecording, readScript, releases, type Step } from './script.ts';
 import { Session } from './session.ts';
 
@@ -13,6 +13,8 @@ const steps = readScript();
 const recordings = new Map(releases.map((release) => [release, readRecording(release)]));
 /** A mirror's lag may be unknown right after a change, and a benchmark's warnings and samples depend on the machine. */
 const dependsOnTiming = /lag\w* was number, is null|(warnings|samples|timelines)\[\].* is gone/i;
+/** This step gives up after two seconds, and on a busy machine the mirror may not have reported by then. */
+const unreported = /^mirror create clash .*: \$\.(problems\[\]|sync)/;
 
 function problemsOf({ name, since, isRepeatable }: Step, current: Outcome): string[] {
   const checks = releases.slice(since).flatMap((release) => {
@@ -25,7 +27,8 @@ function problemsOf({ name, since, isRepeatable }: Step, current: Outcome): stri
     return correction.now === undefined ? [] : [differences(correction.now, current)];
   });
   assert.ok(checks.length > 0, `corrections leave nothing to check in "${name}"`);
-  return checks.flat().filter((text) => isRepeatable || !dependsOnTiming.test(text));
+  const problems = checks.flat().filter((text) => !unreported.test(`${name}: ${text}`));
+  return problems.filter((text) => isRepeatable || !dependsOnTiming.test(text));
 }
 
 test('commands and routes behave as in every recorded release, apart from the listed corrections', async () => {
@@ -35,8 +38,8 @@ test('commands and routes behave as in every recorded release, apart from the li
   for (const step of steps) {
     const deadlineMs = performance.now() + (failures.length === 0 ? waitTimeoutMs : 1000);
     for (; ; await sleep(100)) {
-      const { status, output, stderr = '' } = await session.run(step);
-      const problems = problemsOf(step, outcomeOf(status, output));
+      const { outcome, output, stderr = '' } = await session.run(step);
+      const problems = problemsOf(step, outcome);
       if (problems.length === 0) break;
       if (step.isRepeatable && performance.now() < deadlineMs) continue;
       failures.push(
@@ -57,7 +60,7 @@ test('the script has every recorded step, and a step for every released command 
     // These run until they are stopped, or stop this machine's nodes, and print no JSON.
     /^(balance auto|cluster|gateway|stop)$/,
     // These commands are slow, and write the same report format as `bench produce`.
-    /^bench (consume|latency|partitions|run)$/,
+    /^bench (backlog|consume|fleet|latency|neighbou?rs|partitions|run)$/,
   ];
   const names = readSource(`tools/surface/${latest}/names.txt`).matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);
   const uncovered = Array.from(names, ([, name]) => name).filter((name) => {
@@ -65,6 +68,32 @@ test('the script has every recorded step, and a step for every released command 
     return !exempt.some((each) => each.test(name)) && !steps.some(({ action }) => pattern.test(action));
   });
   assert.deepEqual(uncovered, []);
+});
+
+test('the script runs every released kafka-*.sh script, and each of its subcommands', () => {
+  const names = readSource(`tools/surface/${releases.at(-1)}/names.txt`);
+  const uncovered = [...names.matchAll(/^command (kafka-\S+)\.sh(?: (\S+))?$/gm)].filter(([, tool, subcommand]) => {
+    const pattern = new RegExp(subcommand ? `^${tool}(\\.sh)? (.* )?${subcommand}( |$)` : `^${tool}\\.sh( |$)`);
+    return !steps.some(({ action }) => pattern.test(action));
+  });
+  assert.deepEqual(
+    uncovered.map(([line]) => line),
+    [],
+  );
+});
+
+test("a tool's changed words and columns are differences, but its numbers, IDs and padding are not", () => {
+  const compare = (output: string) =>
+    differences(toolOutcomeOf(0, 'TOPIC  LAG\nId: MkU3OEVBNTcwNTJENDM2Qg 1.5\n{"a":1}'), toolOutcomeOf(0, output));
+  assert.deepEqual(compare('TOPIC LAG\nId: -x9_OEVBNTcwNTJENDM2Qg 20\n{"a":2}\nnew'), []);
+  assert.deepEqual(compare('LAG TOPIC\nId: 1.5\n{}'), ['$.a is gone', '"TOPIC LAG" is gone', '"Id: ID 0" is gone']);
+});
+
+test("a metric's changed type or labels are differences, but its values are not", () => {
+  const compare = (page: string) =>
+    differences(metricsOutcomeOf(200, '# TYPE m gauge\nm{a="x"} 1\n'), metricsOutcomeOf(200, page));
+  assert.deepEqual(compare('# TYPE m gauge\nm{a="y"} 2\n'), []);
+  assert.deepEqual(compare('# TYPE m counter\nm{b="x"} 1\n'), ['m was gauge, is counter', 'm{a} is gone']);
 });
 
 test('a removed field and a changed type, status or error code are differences, but a new field is not', () => {

@@ -1,4 +1,5 @@
 /** Extracts and compares the parts of a command's or request's result that programs rely on. */
+import { Scrape } from '../../support/nodes/read-metrics.ts';
 
 /**
  * Facts by name: `status` is the exit code or HTTP status, and a JSON path such as `$[].lag` has the types of its values,
@@ -20,6 +21,38 @@ export function outcomeOf(status: number, output: string): Outcome {
     visit(document, whole.length > 0 ? '$' : 'line');
   }
   return Object.fromEntries(Array.from(facts, ([name, values]) => [name, [...values].sort().join('|')]));
+}
+
+/**
+ * Scripts parse the text that Apache Kafka's tools print, so the shape of each line is a fact too: its words and
+ * punctuation, without the numbers, IDs, dates and padding that differ between runs.
+ */
+export function toolOutcomeOf(status: number, output: string): Outcome {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  const isJson = (line: string) => /^[{[]/.test(line) && documentsIn(line).length > 0;
+  const shapes = lines.filter((line) => !isJson(line)).map((line) => [`"${shapeOf(line)}"`, 'line']);
+  return { ...outcomeOf(status, lines.filter(isJson).join('\n')), ...Object.fromEntries(shapes) };
+}
+
+function shapeOf(line: string): string {
+  return line
+    .replace(/[\w+/]{86}==/g, 'HMAC')
+    .replace(/(?<![\w-])[\w-]{22}(?![\w-])/g, (word) => (isWords(word) ? word : 'ID'))
+    .replace(/(?<!\w)-?(\d+(\.\d+)*|NaN|Infinity)|\d+/g, '0')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
+/** Tells names such as `CurrentTransactionStartOffset` or `CURRENT-OFFSET` from random IDs of the same length. */
+function isWords(text: string): boolean {
+  return /^([A-Z_-]+|[a-z_-]+|[a-z]*([A-Z][a-z]{2,})+)$/.test(text);
+}
+
+/** The facts of a metrics page are the type of each family, and the label names of each kind of sample. */
+export function metricsOutcomeOf(status: number, page: string): Outcome {
+  const { types, samples } = new Scrape(page);
+  const series = samples.map(({ name, labels }) => [`${name}{${Object.keys(labels).sort()}}`, 'sample']);
+  return { status: String(status), ...Object.fromEntries([...types, ...series]) };
 }
 
 /** Parses the text as one JSON document. Returns an empty list if it is not JSON. */

@@ -6,7 +6,6 @@ import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { outcomeOf } from './outcome.ts';
 import { readRecording, readScript, recordingPath, releases } from './script.ts';
 import { Session } from './session.ts';
 
@@ -23,9 +22,8 @@ const steps = readScript().filter(({ since }) => since <= index);
 const lines: string[] = [];
 for (const [at, step] of steps.entries()) {
   if (step.isRepeatable && !steps[at - 1]?.isRepeatable) await sleep(settleMs);
-  const { status, output, stderr = '' } = await session.run(step);
+  const { status, output, stderr = '', outcome } = await session.run(step);
   process.stdout.write(`${status}\t${step.name}\t${(output + stderr).replace(/\s+/g, ' ').slice(0, 200)}\n`);
-  const outcome = outcomeOf(status, output);
   if (!isDeepStrictEqual(outcome, previous?.get(step.name))) lines.push(`${JSON.stringify([step.name, outcome])}\n`);
 }
 writeFileSync(recordingPath(release), lines.join(''));

@@ -1,9 +1,9 @@
-/** Upgrades from release 05d2930f. The tests share one copy of it, so Node compiles its sources only once. */
+/** Upgrades from earlier releases, which run from their sources in this repository's history. */
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import type { BrokerVersion } from '#cli/millrace/commands/version-status.ts';
 import { connect } from '#client/client.ts';
@@ -14,11 +14,20 @@ import { earlierRelease } from '../features/mirror/apache/mixed.ts';
 import { OperatedSite } from '../features/mirror/site.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
+import { longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 
-test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders nothing', async (t) => {
-  const released = earlierRelease(t, '05d2930f');
+test('a rolling upgrade from a2cd0355 under load loses, duplicates and reorders nothing', (t) =>
+  upgradeUnderLoad(t, 'a2cd0355', '0.5.0'));
+
+longTest('a rolling upgrade from 05d2930f under load loses, duplicates and reorders nothing', (t) =>
+  upgradeUnderLoad(t, '05d2930f', null),
+);
+
+/** @param releasedVersion the version that the release's brokers report, or null if they report none. */
+async function upgradeUnderLoad(t: TestContext, commit: string, releasedVersion: string | null): Promise<void> {
+  const released = earlierRelease(t, commit);
   if (released === null) return;
   // This generates the release's codecs, which several nodes must not do at once.
   execFileSync(process.execPath, [released, '--version']);
@@ -49,12 +58,12 @@ test('a rolling upgrade from 05d2930f under load loses, duplicates and reorders 
     const status = JSON.parse(await new InProcessCli(cluster.bootstrap(id)).run('status --format json'));
     assert.deepEqual(
       status.versions.map(({ version }: BrokerVersion) => version),
-      members.map((each) => (each.id <= id ? manifest.version : null)),
+      members.map((each) => (each.id <= id ? manifest.version : releasedVersion)),
     );
   }
   await load.end();
   assert.deepEqual(load.findings(await load.readAll(waitTimeoutMs), []), []);
-});
+}
 
 test('a mirror created by release 05d2930f keeps working during and after a rolling upgrade', async (t) => {
   const released = earlierRelease(t, '05d2930f');
@@ -81,6 +90,8 @@ test('a mirror created by release 05d2930f keeps working during and after a roll
 
   for (const [at, link] of [broker, controller].entries()) {
     assert.match(await millrace.run('mirror promote old --topics orders', 1), /needs a newer release/);
+    const { versions } = JSON.parse(await millrace.run('status --format json'));
+    assert.equal(versions[0].version, link === broker ? null : manifest.version);
     await cluster.nodes[at].running.stop();
     rmSync(link);
     symlinkSync(join(repositoryRoot, 'bin/millrace.js'), link);

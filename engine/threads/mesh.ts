@@ -57,7 +57,7 @@ interface ControlPiece {
 }
 
 /** Handles a descriptor; it must read the descriptor's words before it returns. */
-export type DescriptorHandler = (link: Link, words: Int32Array, position: number) => void;
+export type DescriptorHandler = (link: MeshLink, words: Int32Array, position: number) => void;
 
 /** The context of a request to another thread. `api` identifies the router that owns it. */
 export interface PendingRequest {
@@ -65,7 +65,7 @@ export interface PendingRequest {
 }
 
 /** One peer: the ring to it and the ring back, its arena, and what waits to be sent to it. */
-export class Link {
+export class MeshLink {
   readonly thread: ThreadIndex;
   readonly epoch: number;
   /** The peer died. Code that still holds this link may write to it, but nothing reads it. */
@@ -130,16 +130,16 @@ export class Mesh {
   readonly self: ThreadIndex;
   readonly arena: Arena;
   readonly arenaWords: Int32Array;
-  readonly links: Link[];
+  readonly links: MeshLink[];
   readonly oversize: OversizeRegion;
   /** Called after a write that needs a `publish` to become visible. */
   onWrite: () => void = () => {};
-  private readonly byThread: (Link | undefined)[] = [];
+  private readonly byThread: (MeshLink | undefined)[] = [];
   private readonly handlers: (DescriptorHandler | undefined)[] = [];
   private readonly doorbells: Int32Array;
   private readonly ready: ReadyRings;
   /** The first `unpublishedCount` entries are the links with unpublished writes. The array never shrinks. */
-  private readonly unpublished: Link[] = [];
+  private readonly unpublished: MeshLink[] = [];
   private unpublishedCount = 0;
   private readonly options: MeshOptions;
   private readonly description: MeshDescription;
@@ -152,7 +152,7 @@ export class Mesh {
     this.arenaWords = wordsOfArena(options.arena.description.buffer);
     this.doorbells = new Int32Array(description.doorbells);
     this.ready = new ReadyRings(this.doorbells, description.self);
-    this.links = description.links.map((link) => new Link(link, description));
+    this.links = description.links.map((link) => new MeshLink(link, description));
     for (const link of this.links) this.byThread[link.thread] = link;
     this.oversize = new OversizeRegion(description.oversize);
     this.handle(kind.oversizeTaken, (link) => this.oversize.taken(link));
@@ -167,20 +167,20 @@ export class Mesh {
    * requests the caller must fail. Returns undefined if the new rings are already in use, because both threads died and
    * this one started with them.
    */
-  renew(description: LinkDescription): Link | undefined {
+  renew(description: LinkDescription): MeshLink | undefined {
     const dead = this.link(description.thread);
     if (dead.epoch === description.epoch) return undefined;
     dead.isDead = true;
     // The successor may have announced descriptors already.
     this.ready.keep(description.thread);
     this.arena.sweep(description.thread);
-    const link = new Link(description, this.description);
+    const link = new MeshLink(description, this.description);
     this.links[this.links.indexOf(dead)] = link;
     this.byThread[description.thread] = link;
     return dead;
   }
 
-  link(thread: ThreadIndex): Link {
+  link(thread: ThreadIndex): MeshLink {
     const link = this.byThread[thread];
     assert(link !== undefined, 'mesh: no such thread');
     return link;
@@ -206,7 +206,7 @@ export class Mesh {
   }
 
   /** False: the ring has more than `limit` descriptors. */
-  private drainLink(link: Link, limit: number): boolean {
+  private drainLink(link: MeshLink, limit: number): boolean {
     const { consumer } = link;
     let left = limit;
     for (let position = consumer.peek(); position !== -1; position = consumer.peek()) {
@@ -240,7 +240,7 @@ export class Mesh {
   }
 
   /** Returns false if some data did not fit. */
-  private publishLink(link: Link): boolean {
+  private publishLink(link: MeshLink): boolean {
     const areReturned = link.returns.flush(link.sender);
     const areSmallSent = this.flushSmall(link);
     const isControlSent = this.flushControl(link);
@@ -251,7 +251,7 @@ export class Mesh {
     return areReturned && areSmallSent && isControlSent;
   }
 
-  private markWritten(link: Link): void {
+  private markWritten(link: MeshLink): void {
     if (!link.hasUnpublished) this.unpublished[this.unpublishedCount++] = link;
     link.hasUnpublished = true;
     this.onWrite();
@@ -274,37 +274,37 @@ export class Mesh {
   }
 
   /** Sends a descriptor with three numbers and no chunk, on a control slot. */
-  sendSmall(link: Link, descriptorKind: number, first: number, second = 0, third = 0): void {
+  sendSmall(link: MeshLink, descriptorKind: number, first: number, second = 0, third = 0): void {
     link.smallQueue.push(descriptorKind, first, second, third);
     this.markWritten(link);
   }
 
   /** Stores a request's context until its completion arrives. */
-  remember(link: Link, token: number, request: PendingRequest): void {
+  remember(link: MeshLink, token: number, request: PendingRequest): void {
     link.pending[token & 0xffff] = request;
   }
 
   /** Position of a completion whose words are still to be filled in. */
-  reserveCompletion(link: Link, token: number): number {
+  reserveCompletion(link: MeshLink, token: number): number {
     this.markWritten(link);
     return link.sender.reserveCompletion(token);
   }
 
   /** Position of a request, or -1: no credit. */
-  reserveRequest(link: Link): number {
+  reserveRequest(link: MeshLink): number {
     this.markWritten(link);
     return link.sender.reserveRequest();
   }
 
   /** Releases this thread's reference to one of the peer's chunks. */
-  releaseChunk(link: Link, chunk: ChunkRef): void {
+  releaseChunk(link: MeshLink, chunk: ChunkRef): void {
     if (link.isDead) return;
     link.returns.add(chunk);
     this.markWritten(link);
   }
 
   /** Releases a completed request's credit, and returns its context. */
-  complete(link: Link, token: number): PendingRequest {
+  complete(link: MeshLink, token: number): PendingRequest {
     const slot = token & 0xffff;
     const request = link.pending[slot];
     assert(request !== undefined, 'mesh: a completion of nothing');
@@ -316,7 +316,7 @@ export class Mesh {
   /**
    * Encodes a message into one of our control chunks, which the peer will give back. The chunk is -1 if none is free.
    */
-  sendMessage(link: Link, message: object): { readonly chunk: ChunkRef; readonly length: number } {
+  sendMessage(link: MeshLink, message: object): { readonly chunk: ChunkRef; readonly length: number } {
     const bytes = this.options.codec.encode(message);
     const chunk = this.arena.alloc(bytes.length, arenaClass.control);
     if (chunk === -1) return { chunk, length: 0 };
@@ -326,20 +326,20 @@ export class Mesh {
   }
 
   /** Decodes a message that a peer put into one of its chunks, and gives the chunk back. */
-  receiveMessage(link: Link, chunk: ChunkRef, length: number): unknown {
+  receiveMessage(link: MeshLink, chunk: ChunkRef, length: number): unknown {
     const message = this.options.codec.decode(link.arena.view(chunk, 0, length).slice());
     this.releaseChunk(link, chunk);
     return message;
   }
 
   /** Copies the bytes out of a peer's oversize region, and acknowledges them. */
-  takeOversize(link: Link, length: number): Uint8Array {
+  takeOversize(link: MeshLink, length: number): Uint8Array {
     const bytes = new Uint8Array(link.oversize, 0, length).slice();
     this.sendSmall(link, kind.oversizeTaken, 0);
     return bytes;
   }
 
-  private flushSmall(link: Link): boolean {
+  private flushSmall(link: MeshLink): boolean {
     const queue = link.smallQueue;
     let taken = 0;
     for (; taken < queue.length; taken += 4) {
@@ -355,7 +355,7 @@ export class Mesh {
     return queue.length === 0;
   }
 
-  private flushControl(link: Link): boolean {
+  private flushControl(link: MeshLink): boolean {
     const queue = link.controlQueue;
     let sent = 0;
     while (sent < queue.length && this.pushControl(link, queue[sent]!)) sent += 1;
@@ -363,7 +363,7 @@ export class Mesh {
     return queue.length === 0;
   }
 
-  private pushControl(link: Link, { bytes, isPartial }: ControlPiece): boolean {
+  private pushControl(link: MeshLink, { bytes, isPartial }: ControlPiece): boolean {
     const chunk = this.arena.alloc(bytes.length, arenaClass.control);
     if (chunk === -1) return false;
     const position = link.sender.reserveControl();
@@ -382,12 +382,12 @@ export class Mesh {
   }
 
   /** Transfers this thread's reference to a chunk to the peer, unless the peer is dead and could never release it. */
-  handOver(chunk: ChunkRef, link: Link): void {
+  handOver(chunk: ChunkRef, link: MeshLink): void {
     if (!link.isDead) this.arena.hold(chunk, link.thread);
     this.arena.release(chunk, this.self);
   }
 
-  private receiveControl(link: Link, words: Int32Array, position: number): void {
+  private receiveControl(link: MeshLink, words: Int32Array, position: number): void {
     const chunk = words[position + descriptorWord.chunk]!;
     const bytes = link.arena.view(chunk, 0, words[position + descriptorWord.length]!).slice();
     this.releaseChunk(link, chunk);

@@ -1,5 +1,5 @@
 import { limits } from '../base/limits.ts';
-import type { Link } from './mesh.ts';
+import type { MeshLink } from './mesh.ts';
 
 /** A special chunk ref for bytes in the sending thread's oversize region. */
 export const oversizeChunk = -2;
@@ -16,7 +16,7 @@ export function allocateOversize(): SharedArrayBuffer {
  */
 export class OversizeRegion {
   private readonly buffer: SharedArrayBuffer;
-  private reservedFor: Link | undefined;
+  private reservedFor: MeshLink | undefined;
 
   constructor(buffer: SharedArrayBuffer) {
     this.buffer = buffer;
@@ -27,14 +27,14 @@ export class OversizeRegion {
   }
 
   /** Copies bytes into the region, which must be free. The next descriptor notifies the receiver. */
-  put(link: Link, bytes: Uint8Array): void {
+  put(link: MeshLink, bytes: Uint8Array): void {
     this.reservedFor = link;
     if (this.buffer.byteLength < bytes.length) this.buffer.grow(bytes.length);
     new Uint8Array(this.buffer).set(bytes);
   }
 
   /** The thread has copied the batch out. */
-  taken(link: Link): void {
+  taken(link: MeshLink): void {
     if (this.reservedFor === link) this.reservedFor = undefined;
   }
 }

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
 import type { FetchCall, FetchPort, StartedFetch } from '../../broker/ports.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import type { FetchRoundOutcome, RoundOwner } from './fetch-round.ts';
 import type { FetchRouter } from './fetch-router.ts';
@@ -147,7 +147,7 @@ export class DelayedFetches implements FetchPort {
   }
 
   /** A thread died: rounds complete without its partitions, and later ones ask its successor. */
-  failPeer(link: Link): void {
+  failPeer(link: MeshLink): void {
     this.subscriptions.failPeer(link);
     this.options.router.failPeer(link);
   }

@@ -6,7 +6,7 @@ import type { FetchCall } from '../../broker/ports.ts';
 import { mustReport } from '../../replica/fetch-entries.ts';
 import type { FetchGroup } from '../../replica/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
-import type { Link } from '../../threads/mesh.ts';
+import type { MeshLink } from '../../threads/mesh.ts';
 import { allocateBudgets, isBudgetConstrained, mayExceed } from './allocate-budgets.ts';
 import type { Subscription } from './subscriptions.ts';
 
@@ -43,7 +43,7 @@ export class FetchPart {
   /** Set if this thread owns the partitions. */
   local: FetchGroup | undefined = undefined;
   /** Set if another thread owns them. */
-  link: Link | undefined = undefined;
+  link: MeshLink | undefined = undefined;
   list: ChunkRef = noChunk;
   readable = 0;
   mustRespond = false;

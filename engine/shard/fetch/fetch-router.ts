@@ -14,7 +14,7 @@ import { fileRegionChunk } from '../../replica/partition-read.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { EntryLists, readEntry, writeEntries } from './entry-lists.ts';
@@ -97,7 +97,7 @@ export class FetchRouter {
   }
 
   /** A thread died: rounds complete without its partitions, and its requests are dropped. */
-  failPeer(link: Link): void {
+  failPeer(link: MeshLink): void {
     link.pending.forEach((part, slot) => {
       if (!(part instanceof FetchPart)) return;
       link.pending[slot] = undefined;
@@ -146,7 +146,7 @@ export class FetchRouter {
     else local.probe(isNewRequest(part), () => local.read(done));
   }
 
-  private send(part: FetchPart, link: Link, step: OwnerStep): void {
+  private send(part: FetchPart, link: MeshLink, step: OwnerStep): void {
     if (link.isDead) {
       this.onResponse(part, false);
       return;
@@ -170,7 +170,7 @@ export class FetchRouter {
     this.mesh.remember(link, words[position + descriptorWord.token], part);
   }
 
-  private complete(link: Link, words: Int32Array, position: number): void {
+  private complete(link: MeshLink, words: Int32Array, position: number): void {
     const part = this.mesh.complete(link, words[position + descriptorWord.token]) as FetchPart;
     const oversizeBytes = words[position + descriptorWord.length];
     if (oversizeBytes > 0) part.oversize = this.mesh.takeOversize(link, oversizeBytes);

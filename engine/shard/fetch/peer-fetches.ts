@@ -5,7 +5,7 @@ import { SessionWatches } from '../../replica/fetch-watches.ts';
 import { fileRegionChunk } from '../../replica/partition-read.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, readerIn } from './fetch-descriptor.ts';
@@ -52,12 +52,12 @@ export class PeerFetches {
   }
 
   /** A thread died, and its sessions with it. */
-  failPeer({ thread }: Link): void {
+  failPeer({ thread }: MeshLink): void {
     for (const watches of this.sessions[thread]?.values() ?? []) watches.close();
     this.sessions[thread] = undefined;
   }
 
-  private serve(what: number, link: Link, words: Int32Array, position: number): void {
+  private serve(what: number, link: MeshLink, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token];
     const base = link.arena.offsetOf(words[position + descriptorWord.chunk]) >> 2;
     const count = words[position + descriptorWord.length];
@@ -74,7 +74,7 @@ export class PeerFetches {
   }
 
   /** A watch fires at most once per probe, which bounds the descriptors queued for a stalled thread. */
-  private watchesOf(link: Link, subscription: number, replicaId: number): SessionWatches {
+  private watchesOf(link: MeshLink, subscription: number, replicaId: number): SessionWatches {
     this.sessions[link.thread] ??= new Map();
     const sessions = this.sessions[link.thread]!;
     const known = sessions.get(subscription);
@@ -84,7 +84,7 @@ export class PeerFetches {
     return watches;
   }
 
-  private updateSession(what: number, { thread }: Link, words: Int32Array, position: number): void {
+  private updateSession(what: number, { thread }: MeshLink, words: Int32Array, position: number): void {
     const at = position + descriptorWord.argument;
     // The session is unknown if this thread has replaced the one that held its watches.
     const watches = this.sessions[thread]?.get(words[at]);
@@ -97,7 +97,7 @@ export class PeerFetches {
     }
   }
 
-  private respondToPeer(link: Link, token: number, group: FetchGroup, oversizeBytes = 0): void {
+  private respondToPeer(link: MeshLink, token: number, group: FetchGroup, oversizeBytes = 0): void {
     this.size -= 1;
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = link.sender;
@@ -109,7 +109,7 @@ export class PeerFetches {
   }
 
   /** Reads, and hands the records to the thread that asked. */
-  private readGroup(link: Link, token: number, group: FetchGroup, base: number): void {
+  private readGroup(link: MeshLink, token: number, group: FetchGroup, base: number): void {
     group.read(() => {
       let oversizeAt = -1;
       for (let index = 0; index < group.count; index++) {
@@ -127,7 +127,7 @@ export class PeerFetches {
   }
 
   /** Only a response's first batch is read regardless of its size, so at most one batch is oversized. */
-  private respondOversize(link: Link, token: number, group: FetchGroup, at: number): void {
+  private respondOversize(link: MeshLink, token: number, group: FetchGroup, at: number): void {
     const { oversize } = this.mesh;
     const { arenaWords } = link;
     if (!link.isDead && !oversize.isFree) {

@@ -4,7 +4,7 @@ import { FreshMap } from '../../base/fresh-map.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 
 /** A file region that another thread has pinned for this one. */
 class PeerFileRegion implements FileRegion {
@@ -39,9 +39,9 @@ class PeerFileRegion implements FileRegion {
  */
 export class SharedFileRegions {
   private readonly mesh: Mesh;
-  private readonly pinnedRegions = new FreshMap<number, { readonly link: Link; readonly range: FileRegion }>();
+  private readonly pinnedRegions = new FreshMap<number, { readonly link: MeshLink; readonly range: FileRegion }>();
   /** By owning thread, then by region id. */
-  private readonly peerRegions = new Map<Link, FreshMap<number, PeerFileRegion>>();
+  private readonly peerRegions = new Map<MeshLink, FreshMap<number, PeerFileRegion>>();
   /** Regions that were truncated while their fetch still waited for other shards. */
   private readonly truncatedEarly = new Set<string>();
   private lastRegionId = 0;
@@ -65,7 +65,7 @@ export class SharedFileRegions {
   }
 
   /** Writes the region into an entry of the peer's list. The region must be shared. */
-  pin(link: Link, at: number, range: FileRegion): void {
+  pin(link: MeshLink, at: number, range: FileRegion): void {
     if (link.isDead) {
       range.release();
       return;
@@ -79,7 +79,7 @@ export class SharedFileRegions {
     range.whenTruncated(() => this.mesh.sendSmall(link, kind.fileRegionTruncated, regionId));
   }
 
-  openPeerRegion(link: Link, words: Int32Array, at: number): FileRegion {
+  openPeerRegion(link: MeshLink, words: Int32Array, at: number): FileRegion {
     const regionId = words[at + fetchEntry.regionId]!;
     const regions = this.peerRegions.get(link) ?? new FreshMap<number, PeerFileRegion>();
     const range = new PeerFileRegion(words, at, () => {
@@ -93,7 +93,7 @@ export class SharedFileRegions {
   }
 
   /** The regions that the dead thread pinned stay valid, because its shared descriptors are not closed. */
-  failPeer(dead: Link): void {
+  failPeer(dead: MeshLink): void {
     this.peerRegions.delete(dead);
     for (const [regionId, { link }] of this.pinnedRegions.entries()) if (link === dead) this.end(regionId);
   }

@@ -4,7 +4,7 @@ import type { FetchSession, SessionSubscription } from '../../broker/fetch-sessi
 import { SessionWatches } from '../../replica/fetch-watches.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 
 /** The session's side of its watches, on this shard and on others. */
 export class Subscription implements SessionSubscription {
@@ -90,7 +90,7 @@ export class Subscriptions {
     return subscription;
   }
 
-  failPeer({ thread }: Link): void {
+  failPeer({ thread }: MeshLink): void {
     for (const subscription of this.byId.values()) subscription.onOwnerDied(thread);
   }
 }

@@ -4,7 +4,7 @@ import { produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import type { ProduceCall } from '../../broker/ports.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
-import type { Link, Mesh } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 
 const noChunk = -1;
@@ -18,7 +18,7 @@ interface Piece {
 
 /** Writes the descriptor of a piece. The caller must have a credit. */
 export type SendPiece = (
-  link: Link,
+  link: MeshLink,
   call: ProduceCall,
   entries: readonly number[],
   chunk: ChunkRef,
@@ -75,7 +75,7 @@ export class ProduceInPieces {
     return this.call.chunk === noChunk ? this.sendOversize(piece, link, send) : this.sendInPlace(piece, link, send);
   }
 
-  private sendInChunk(piece: Piece, link: Link, send: SendPiece): boolean {
+  private sendInChunk(piece: Piece, link: MeshLink, send: SendPiece): boolean {
     const { arena, self } = this.mesh;
     const { entries, bytes } = piece;
     const chunk = arena.alloc(bytes, arenaClass.ingress);
@@ -94,7 +94,7 @@ export class ProduceInPieces {
   }
 
   /** Sends the first entry of a piece from the request's own memory. */
-  private sendInPlace(piece: Piece, link: Link, send: SendPiece): boolean {
+  private sendInPlace(piece: Piece, link: MeshLink, send: SendPiece): boolean {
     const index = piece.entries.shift()!;
     piece.bytes -= this.call.words[index * produceEntryWords + produceEntry.length]!;
     send(link, this.call, [index], this.call.chunk, noChunk);
@@ -102,7 +102,7 @@ export class ProduceInPieces {
   }
 
   /** Sends the first entry of a piece through the oversize region. */
-  private sendOversize(piece: Piece, link: Link, send: SendPiece): boolean {
+  private sendOversize(piece: Piece, link: MeshLink, send: SendPiece): boolean {
     const { mesh, call } = this;
     const index = piece.entries[0]!;
     const at = index * produceEntryWords;

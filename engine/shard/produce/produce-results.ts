@@ -1,7 +1,7 @@
 import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { putWide } from '../../base/words.ts';
 import type { AppendSink } from '../../replica/append.ts';
-import type { Link } from '../../threads/mesh.ts';
+import type { MeshLink } from '../../threads/mesh.ts';
 
 /** Used instead of a wait id when nothing waits and the response is complete. */
 export const noWait = 0;
@@ -14,10 +14,10 @@ export interface ResultSender {
    * Writes a request's completion, and returns the array that holds it. If it carries a wait ID, entries without an
    * error are awaiting replication, and `endWait` reports their result.
    */
-  respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
+  respond(link: MeshLink, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array;
   /** The position of the entry in the completion that `respond` last wrote. */
   readonly responsePosition: number;
-  endWait(link: Link, wait: number, tag: number, code: number): void;
+  endWait(link: MeshLink, wait: number, tag: number, code: number): void;
 }
 
 /**
@@ -27,12 +27,12 @@ export interface ResultSender {
  */
 class PeerResults {
   protected readonly sender: ResultSender;
-  protected readonly link: Link;
+  protected readonly link: MeshLink;
   protected readonly token: number;
   /** The wait id that was sent to the thread. */
   private wait = noWait;
 
-  constructor(sender: ResultSender, link: Link, token: number) {
+  constructor(sender: ResultSender, link: MeshLink, token: number) {
     this.sender = sender;
     this.link = link;
     this.token = token;
@@ -103,7 +103,7 @@ export class ManyResults extends PeerResults implements AppendSink {
   private remaining: number;
   private details: ProduceDetails | undefined;
 
-  constructor(sender: ResultSender, link: Link, token: number, base: number, count: number) {
+  constructor(sender: ResultSender, link: MeshLink, token: number, base: number, count: number) {
     super(sender, link, token);
     this.base = base;
     this.unwritten = count;

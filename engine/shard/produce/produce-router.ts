@@ -8,7 +8,7 @@ import { Append } from '../../replica/append.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
-import type { Link, Mesh, PendingRequest } from '../../threads/mesh.ts';
+import type { Mesh, MeshLink, PendingRequest } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { ProduceInPieces } from './produce-in-pieces.ts';
@@ -110,7 +110,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
    * Fails every entry that is outstanding at a thread that died. Whether it was written is unknown; sequence numbers
    * make a retry safe.
    */
-  failPeer(link: Link): void {
+  failPeer(link: MeshLink): void {
     for (let slot = 0; slot < link.pending.length; slot++) {
       const sent = link.pending[slot];
       if (!isSentProduce(sent)) continue;
@@ -188,7 +188,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     }
   }
 
-  private sendTo(link: Link, call: ProduceCall, entries: readonly number[], chunk: ChunkRef, list: ChunkRef): void {
+  private sendTo(link: MeshLink, call: ProduceCall, entries: readonly number[], chunk: ChunkRef, list: ChunkRef): void {
     const { sender } = link;
     const position = this.mesh.reserveRequest(link);
     const { words } = sender;
@@ -214,7 +214,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     this.mesh.remember(link, token, sent);
   }
 
-  private appendOne(link: Link, words: Int32Array, position: number): void {
+  private appendOne(link: MeshLink, words: Int32Array, position: number): void {
     const token = words[position + descriptorWord.token]!;
     const entry = position + descriptorWord.argument;
     const isOversize = words[position + descriptorWord.chunk] === oversizeChunk;
@@ -232,7 +232,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     this.local.append(words[entry + produceEntry.row]!, words[entry + produceEntry.topicGeneration]!, append);
   }
 
-  private appendMany(link: Link, words: Int32Array, position: number): void {
+  private appendMany(link: MeshLink, words: Int32Array, position: number): void {
     const list = words[position + descriptorWord.chunk]!;
     const count = words[position + descriptorWord.length]!;
     const acks = words[position + produceWord.acks]!;
@@ -257,7 +257,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 
   /** Writes a completion. Per-entry `details` are attached in one of this thread's chunks, if one is free. */
-  respond(link: Link, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array {
+  respond(link: MeshLink, token: number, details: Map<number, ProduceDetail> | undefined, wait: number): Int32Array {
     const { sender } = link;
     const position = this.mesh.reserveCompletion(link, token);
     const { words } = sender;
@@ -276,11 +276,11 @@ export class ProduceRouter implements ProducePort, ResultSender {
   /** The position of the entry in the completion that `respond` last wrote. */
   responsePosition = 0;
 
-  endWait(link: Link, wait: number, tag: number, code: number): void {
+  endWait(link: MeshLink, wait: number, tag: number, code: number): void {
     this.mesh.sendSmall(link, kind.produceCompleted, wait, tag, code);
   }
 
-  private complete(link: Link, words: Int32Array, position: number): void {
+  private complete(link: MeshLink, words: Int32Array, position: number): void {
     link.produces -= 1;
     const sent = this.mesh.complete(link, words[position + descriptorWord.token]!) as SentProduce;
     const { call, entries, list } = sent;
@@ -300,7 +300,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 
   /** Called when one written batch of a request has failed, or all its remaining batches are replicated. */
-  private waitEnded(link: Link, words: Int32Array, position: number): void {
+  private waitEnded(link: MeshLink, words: Int32Array, position: number): void {
     const at = position + descriptorWord.argument;
     const [wait, tag, code] = [words[at]!, words[at + 1]!, words[at + 2]!];
     const { call, batches } = link.written.get(wait) as WrittenProduce;
@@ -316,7 +316,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
     }
   }
 
-  private receiveDetails(link: Link, words: Int32Array, position: number): Map<number, ProduceDetail> | undefined {
+  private receiveDetails(link: MeshLink, words: Int32Array, position: number): Map<number, ProduceDetail> | undefined {
     const chunk = words[position + descriptorWord.chunk]!;
     if (chunk === noChunk) return undefined;
     const message = this.mesh.receiveMessage(link, chunk, words[position + descriptorWord.length]!);
